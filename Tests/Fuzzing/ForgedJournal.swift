@@ -20,9 +20,9 @@ struct ForgedJournal {
 
     init(_ reader: inout ByteReader) throws {
         while !reader.isAtEnd {
-            let (kind, detail) = try (reader.u8(), reader.u8())
-            let numbers = try [reader.varint(), reader.varint(), reader.varint()]
-            let payload = try reader.block()
+            let (kind, detail) = try (reader.readU8(), reader.readU8())
+            let numbers = try [reader.readVarint(), reader.readVarint(), reader.readVarint()]
+            let payload = try reader.readSizedBytes()
             switch kind {
             case 0x00: self.endBlock()
             case 0x40, 0x41: try self.endSegment(numbers, isSealed: kind == 0x41)

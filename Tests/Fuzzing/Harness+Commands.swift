@@ -37,12 +37,12 @@ extension Harness {
                 }
                 let sample = String(file.text.unicodeScalars.prefix(200))
                 let escaped = [
-                    Escape.terminal(sample), Escape.shell(sample), Escape.annotation(sample),
+                    Escape.terminal(sample), Escape.shell(sample), Escape.gitHubAnnotation(sample),
                 ]
                 hold("no escape leaves a control character") {
                     bytes(escaped.joined()).allSatisfy { $0 >= 0x20 }
                 }
-                _ = try file.json()
+                _ = try file.parseJSON()
             }
         },
         // `FORMAT content`; any other word leaves the format to be found out.
@@ -50,33 +50,33 @@ extension Harness {
             let (name, content) = word(of: input)
             try Self.withFile(content) { path in
                 let file = try ImportInput(path)
-                let source = try (FileFormat(rawValue: name) ?? FileFormat(of: file)).source(file)
-                let mapping = try MappingProposer(source).mapping(table: "Things")
+                let source = try (FileFormat(rawValue: name) ?? FileFormat(of: file)).openSource(file)
+                let mapping = try ImportMappingProposer(source).proposeMapping(table: "Things")
                 _ = try? ImportMapping(yaml: bytes(mapping.yaml), path: "some.yaml", for: source)
                 try Self.convert(source, by: mapping)
             }
         },
         Harness("mapping", "CLI/DataCommands") { input in
             try Self.withFile(bytes(Self.shop)) { path in
-                let source = try FileFormat.postgres.source(ImportInput(path))
+                let source = try FileFormat.postgres.openSource(ImportInput(path))
                 try Self.convert(source, by: ImportMapping(yaml: input, path: "some.yaml", for: source))
             }
         },
         Harness("table-file", "CLI/TableTemplates") { input in
             try Self.withFile(input) {
-                _ = try TableFile.read($0, .init(regions: ["us-east-1", "eu-west-1"]))
+                _ = try TableDefinitionFile.read($0, .init(regions: ["us-east-1", "eu-west-1"]))
             }
         },
         Harness(
             "experiment",
             "CLI/Experiments/Plans Platform/FaultModel Verification/ExperimentMetrics"
         ) { input in
-            _ = try PlanReader.plan(input, path: "/nowhere/some.yaml")
+            _ = try ExperimentReader.parsePlan(input, path: "/nowhere/some.yaml")
         },
         Harness("s3-answer", "Platform/ObjectStore") { input in
-            let page = XMLText(input)
-            let keys = page.all("Contents").compactMap { $0.text("Key") }
-            let text = try need(keys.first ?? page.text("Message"))
+            let page = XMLFragment(input)
+            let keys = page.elements(named: "Contents").compactMap { $0.elementText(named: "Key") }
+            let text = try need(keys.first ?? page.elementText(named: "Message"))
             hold("no text is longer than its answer") { text.unicodeScalars.count <= input.count }
         },
         // Bodies of `POST /v1/faults`, a line each: they are in force together.
@@ -88,16 +88,16 @@ extension Harness {
                 hold("a request survives encoding") {
                     try JSONValue(encoding: request).decoded() == request
                 }
-                let fault = try Fault(request.spec, FaultTargets(topology))
+                let fault = try Fault(request.spec, FaultTargetResolver(topology))
                 _ = try FaultSchedule(request.timing, of: fault, in: topology).span
                 fault.addEffects(id, into: &plan)
                 fault.addProcessAndEndpointEffects(id, into: &plan)
             }
             for node in topology.nodes.indices {
-                _ = (plan.clock(of: node), plan.links.inbound(to: node))
+                _ = (plan.clock(of: node), plan.links.inboundLinks(to: node))
             }
             for region in topology.regions.indices {
-                _ = (plan.endpoint(of: region), plan.pausedTables(of: region))
+                _ = (plan.endpointEffect(of: region), plan.pausedTables(of: region))
             }
             for id in 1...8 { plan.remove(fault: id) }
             hold("what is healed leaves nothing") { plan.faults.isEmpty }
@@ -120,8 +120,8 @@ extension Harness {
 
     private static func convert(_ source: any ImportSource, by mapping: ImportMapping) throws {
         let converter = RowConverter(mapping, for: source)
-        try source.read { row in
-            if converter.hasRule(for: row.relation), let made = try? converter.item(of: row, number: 1) {
+        try source.forEachRow { row in
+            if converter.hasRule(for: row.relation), let made = try? converter.makeItem(from: row, number: 1) {
                 self.holdIsSound(made.item)
             }
             return true

@@ -10,18 +10,18 @@ import SigV4
 extension Harness {
     static let doors: [Harness] = [
         Harness("signature", "AWS/SigV4") { input in
-            var (parser, headers) = (RequestParser(), HeaderLines())
+            var (parser, headers) = (RequestParser(), HTTPHeaderIndex())
             var verifier = SignatureVerifier()
             parser.append(input)
             let (request, bytes, now) = (try need(parser.next()), parser.bytes, Things.now)
-            headers.read(request, bytes)
+            headers.indexHeaders(of: request, in: bytes)
             let claim = try SignatureClaim(request, bytes, headers)
             let terms = SignatureRequirements(
                 region: "us-east-1",
                 service: "dynamodb",
                 maxClockSkew: .seconds(900)
             )
-            try claim.check(terms, now: now)
+            try claim.checkRequirements(terms, now: now)
             let token = string(input).contains("Security-Token") ? "to/ken+=" : nil
             let secret = SigningSecret("wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY", token: token)
             try verifier.verify(claim, by: secret, of: request, bytes, headers, now: now)
@@ -42,7 +42,7 @@ extension Harness {
         // The policy, and beside its members those of the request's context under "Context".
         Harness("policy", "AWS/IAMPolicy") { input in
             var document = try JSONValue(parsing: input)
-            let context = FixedContext(
+            let context = StaticRequestContext(
                 (document["Context"]?.members ?? []).map {
                     ($0.name, ($0.value.array ?? [$0.value]).compactMap(\.string))
                 }
@@ -58,7 +58,7 @@ extension Harness {
                 resourceAccount: "111122223333"
             )
             let may = Permissions(identity: own.map { [$0] } ?? [], boundary: own)
-            let decision = PolicyEvaluator.decide(
+            let decision = PolicyEvaluator.authorize(
                 query,
                 for: ann,
                 may,
@@ -75,15 +75,15 @@ extension Harness {
             let keyring = try Keyring(JSONValue(parsing: input))
             let hearing = try Things.hearing("Scan", bytes(#"{"TableName":"Things"}"#))
             for identity in keyring.keys.map(\.identity) + keyring.roles {
-                _ = hearing.rejection(of: identity)
-                holdIsJSON(hearing.explanation(for: identity).serialized())
+                _ = hearing.denialError(for: identity)
+                holdIsJSON(hearing.explainDecision(for: identity).serialized())
             }
         },
         // A line is a record of a trail, or else a request, and its own error, that becomes one.
         Harness("audit", "AWS/Audit") { input in
             var least = LeastPrivilegePolicy()
             for line in input.split(separator: 0x0A) {
-                let record = try TrailRecord(line) ?? Self.recorded(line)
+                let record = try AuditTrailRecord(line) ?? Self.recorded(line)
                 _ = (record.matchesCaller("ann"), record.isInternal, record.tables, record.error)
                 least.add(record)
             }
@@ -91,17 +91,17 @@ extension Harness {
         },
     ]
 
-    private static func recorded(_ body: ArraySlice<UInt8>) throws -> TrailRecord {
+    private static func recorded(_ body: ArraySlice<UInt8>) throws -> AuditTrailRecord {
         let json = try JSONValue(parsing: Array(body))
         var event = AuditEvent(service: "dynamodb", name: "Some", region: "r", time: Things.now)
         event.isDataEvent = body.count % 2 == 0
         event.parameters =
-            event.isDataEvent ? AuditParameters.forDataEvent(json) { _ in ["pk"] } : AuditParameters.forManagementEvent(json)
+            event.isDataEvent ? AuditRedactor.redactDataEvent(json) { _ in ["pk"] } : AuditRedactor.redactManagementEvent(json)
         event.requiredPermissions = [("dynamodb:Some", "arn:table/" + (json["TableName"]?.string ?? ""))]
         let status = body.count % 3 == 0 ? 400 : 200
         let response = status == 200 ? bytes("{}")[...] : body
-        let line = event.record(id: "1", status: status, body: response, requestID: "2").serialized()
-        let record = TrailRecord(line[...])
+        let line = event.makeTrailRecord(id: "1", status: status, body: response, requestID: "2").serialized()
+        let record = AuditTrailRecord(line[...])
         hold("no request hides from the trail's reader") { record != nil && !line.contains(0x0A) }
         return try need(record)
     }

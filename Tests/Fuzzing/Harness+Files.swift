@@ -20,7 +20,7 @@ extension Harness {
             try Self.records($0, .csv(delimiter: 0x2C, header: nil, keys: keys))
         },
         Harness("topology", "Platform/Topology Platform/YAML") { input in
-            _ = try? YAMLParser.document(in: input, .template)
+            _ = try? YAMLParser.parseDocument(in: input, rules: .template)
             _ = try Topology(yaml: input, path: "some.yaml", defaultName: "some")
         },
         Harness("history", "Verification/History") { input in
@@ -32,8 +32,8 @@ extension Harness {
         // A log entry, as the archive reads it: every kind may stand behind a date.
         Harness("log-entry", "Base/Primitives", golden: ["entries"]) { input in
             var body = ByteWriter()
-            body.varint(1)
-            body.block(Self.date + input)
+            body.writeVarint(1)
+            body.writeSizedBytes(Self.date + input)
             try Self.block(header: Self.header, body: body.bytes)
         },
         // The header's length, the header and the body: whoever changes them can sum them again.
@@ -46,7 +46,7 @@ extension Harness {
         Harness("journal-forgery", "Base/Primitives") { input in
             var reader = ByteReader(input)
             let items = MemoryStore()
-            try items.commit(turn: UInt64(reader.u8()))
+            try items.commit(turn: UInt64(reader.readU8()))
             var settings = JournalSettings()
             (settings.garbageBytesMin, settings.flushCheckBytes) = (0, 0)
             let files = try ForgedJournal(&reader).files
@@ -63,9 +63,9 @@ extension Harness {
             let journal = try NodeStorage(files, MemoryStore(), owner: "me").journal
             for index in 1...UInt64(6)
             where journal.term(PartitionID(4), at: LogIndex(index)) != nil {
-                let read = try journal.entries(
-                    PartitionID(4),
-                    LogIndex(index),
+                let read = try journal.readEntries(
+                    of: PartitionID(4),
+                    from: LogIndex(index),
                     through: LogIndex(index),
                     bytesMax: .max
                 )
@@ -80,7 +80,7 @@ extension Harness {
         let records = try howeverCut(input) { (pieces, found: inout [InputRecord]) in
             var reader = ItemReader(format)
             for piece in pieces + [nil] {
-                if let piece { reader.append(piece) } else { reader.finish() }
+                if let piece { reader.append(piece) } else { reader.finishInput() }
                 while let record = try reader.next() { found.append(record) }
             }
         }
@@ -88,9 +88,9 @@ extension Harness {
             self.holdIsSound(put.item)
             for (export, format) in [(ExportFormat.json, InputFormat.json), (.ion, .ion)] {
                 var (file, reader) = ([UInt8](), ItemReader(format))
-                export.append(put.item, to: &file)
+                export.appendItemLine(put.item, to: &file)
                 reader.append(file)
-                reader.finish()
+                reader.finishInput()
                 hold("an export can be imported") { try reader.next() == .put(PutRecord(put.item)) }
             }
         }
@@ -102,12 +102,12 @@ extension Harness {
 
     private static func block(header: [UInt8], body: [UInt8]) throws {
         var writer = ByteWriter()
-        writer.u32(UInt32(header.count))
-        writer.u32(UInt32(body.count))
-        writer.raw(header)
-        writer.u32(CRC32.checksum(writer.bytes))
-        writer.raw(body)
-        writer.u32(CRC32.checksum(body))
+        writer.writeU32(UInt32(header.count))
+        writer.writeU32(UInt32(body.count))
+        writer.writeRawBytes(header)
+        writer.writeU32(CRC32.checksum(writer.bytes))
+        writer.writeRawBytes(body)
+        writer.writeU32(CRC32.checksum(body))
         try need(ArchiveBlock(writer.bytes)).forEachChange(after: 0) { _ = $0.item }
     }
 
@@ -117,9 +117,9 @@ extension Harness {
         for group in journal.groups {
             let facts = try need(journal.metadata(of: group))
             let (first, last) = (facts.base.index.value + 1, facts.last.index.value)
-            let read = try journal.entries(
-                group,
-                LogIndex(first),
+            let read = try journal.readEntries(
+                of: group,
+                from: LogIndex(first),
                 through: LogIndex(last),
                 bytesMax: .max
             )
@@ -135,9 +135,9 @@ extension Harness {
     /// Each eight bytes say what to do to which segment: from where, to where, and how much.
     private static func damaged(by input: [UInt8]) -> [[UInt8]] {
         var (segments, orders) = (self.segments, ByteReader(input))
-        while let order = try? Int(orders.u8()), let which = try? Int(orders.u8()),
-            let from = try? Int(orders.u16()), let to = try? Int(orders.u16()),
-            let count = try? Int(orders.u16())
+        while let order = try? Int(orders.readU8()), let which = try? Int(orders.readU8()),
+            let from = try? Int(orders.readU16()), let to = try? Int(orders.readU16()),
+            let count = try? Int(orders.readU16())
         {
             let (source, target) = (
                 self.segments[which / 16 % segments.count], which % segments.count

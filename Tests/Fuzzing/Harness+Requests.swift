@@ -13,12 +13,12 @@ extension Harness {
         Harness("item-request", "Database/DynamoAPI", Self.request),
         Harness("table-request", "Database/DynamoAPI", Self.request),
         Harness("item", "Database/DataModel") { input in
-            guard let item = try? ItemJSON.read(input) else {
+            guard let item = try? ItemJSON.parseItem(input) else {
                 return Self.holdIsSound(try Item(validating: input))
             }
             Self.holdIsSound(item)
             let written = ResponseEncoder.encode(item)
-            hold("it is read as it was written") { try ItemJSON.read(written) == item }
+            hold("it is read as it was written") { try ItemJSON.parseItem(written) == item }
         },
         Harness("number", "Database/DataModel") { input in
             let (first, second) = word(of: input)
@@ -36,7 +36,7 @@ extension Harness {
         Harness("expression", "Database/Expressions") { input in
             var names = try need(Things.substitutions)
             if let key = try? KeyConditionExpression(parsing: input, &names),
-                let range = try? key.resolved(schema: Things.schema)
+                let range = try? key.resolveKeyRange(schema: Things.schema)
             {
                 _ = try? KeyBounds(Things.schema, partition: range.partition, sort: range.sort)
             }
@@ -69,15 +69,15 @@ extension Harness {
                 _ = try? ReadPlan(selection, keys: Things.schema, isIndex: text.count % 2 == 0)
             case .insert(let insertion):
                 Self.holdIsSound(insertion.item)
-                try? insertion.check(Things.schema)
-            case .update(let change), .delete(let change): _ = try? change.key(Things.schema)
+                try? insertion.validateKey(against: Things.schema)
+            case .update(let change), .delete(let change): _ = try? change.extractPrimaryKey(Things.schema)
             }
         },
         // A client can make a NextToken up, and an iterator with its checksum.
         Harness("token", "Base/Primitives") { input in
             var writer = ByteWriter()
-            writer.raw(input)
-            writer.u32(CRC32.checksum(input))
+            writer.writeRawBytes(input)
+            writer.writeU32(CRC32.checksum(input))
             let text = Base64.encoded(writer.bytes)
             hold("it is read as it was written") {
                 try text.withUnsafeBytes { try Base64.decode($0) } == writer.bytes
@@ -94,7 +94,7 @@ extension Harness {
     private static func request(_ input: [UInt8]) throws {
         let (name, body) = word(of: input)
         let target = OperationRegistry.all.first { $0.name == name }?.target ?? "DynamoDB_20120810." + name
-        let operation = try need(OperationRegistry.operation(target: bytes(target)[...]))
+        let operation = try need(OperationRegistry.findOperation(target: bytes(target)[...]))
         do throws(ServiceError) {
             let endpoint = ServiceEndpoint(region: "us-east-1")
             _ = try OperationDecoder.decode(operation, body: body.indices, in: body, at: endpoint)
@@ -105,7 +105,7 @@ extension Harness {
         // The supervisor's own operations never come to the door.
         guard let hearing = try? Things.hearing(name, body) else { return }
         hold("no request needs nothing") { !hearing.requestedPermissions.isEmpty }
-        _ = hearing.rejection(of: try need(Things.ann))
+        _ = hearing.denialError(for: try need(Things.ann))
     }
 
     /// Other nodes check the items that they are sent, and could never take one that fails.

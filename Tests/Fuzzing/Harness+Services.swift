@@ -14,37 +14,37 @@ extension Harness {
             let call = ServiceCall(region: "r", path: "/service/S/operation/O", body: input)
             try? Self.echo(call)
             var reader = CBORReader(input[...])
-            let written = try reader.next().encoded
+            let written = try reader.readNextItem().encoded
             reader = CBORReader(written[...])
-            hold("it is read as it was written") { try reader.next().encoded == written }
+            hold("it is read as it was written") { try reader.readNextItem().encoded == written }
         },
         Harness("query-form", "AWS/AWSProtocols AWS/CloudWatchService") { input in
             let call = ServiceCall(region: "r", body: input)
             try Self.echo(call)
             let (talk, now) = (MultiProtocolCall(call, CloudWatch.model), Things.now)
             var watch = CloudWatch(region: "us-east-1")
-            _ = try watch.perform(talk.operation, need(talk.input), at: now)
+            _ = try watch.performOperation(talk.operation, input: need(talk.input), at: now)
         },
         Harness("cloudwatch", "AWS/CloudWatchService") { input in
-            var (watch, boards) = (CloudWatch(region: "us-east-1"), Dashboards())
+            var (watch, boards) = (CloudWatch(region: "us-east-1"), CloudWatchDashboards())
             try Self.calls(input) { name, body, now in
                 let json = try JSONValue(parsing: body)
                 defer { _ = watch.advance(to: now) }
-                return try boards.perform(name, json, at: now) ?? watch.perform(name, json, at: now)
+                return try boards.performOperation(name, input: json, at: now) ?? watch.performOperation(name, input: json, at: now)
             }
             var next = CloudWatch(region: "us-east-1")
             hold("what was taken outlives a restart") {
-                next.restore(watch.definitions, at: Things.now).isEmpty
+                next.restoreAlarms(watch.definitions, at: Things.now).isEmpty
             }
         },
         Harness("scaling", "AWS/AutoScalingService") { input in
             var watch = CloudWatch(region: "us-east-1")
             var scaling = AutoScaling(region: "us-east-1", seed: 1)
             let table = ObservedTableCapacity([.init(reads: 5, writes: 10)], isActive: true)
-            let key = ScalingKey(table: "Things", isWrite: true).json
+            let key = ScalableTargetKey(table: "Things", isWrite: true).json
             scaling.observeTable("Things", as: table, &watch, at: Things.now)
             try Self.calls(input) { name, body, now in
-                let json = try JSONValue(parsing: body).adding(key)
+                let json = try JSONValue(parsing: body).addingMembers(key)
                 let output = try scaling.handleRequest(name, json, &watch, at: now) { _ in
                     bytes("TZif2\nGMT0BST,M3.5.0/1,M10.5.0\n")
                 }
@@ -53,7 +53,7 @@ extension Harness {
                 scaling.observeTable("Things", as: table, &watch, at: now)
                 return output
             }
-            scaling.restore(scaling.saved, at: Things.now)
+            scaling.restoreState(scaling.saved, at: Things.now)
         },
         // A line is `METHOD /target {body}`; "$ID" is the last template's or experiment's.
         Harness("fis", "AWS/FISService") { input in
@@ -87,7 +87,7 @@ extension Harness {
         },
         // "$ID" is the last key's; time is so fast that deletions come true.
         Harness("kms", "AWS/KMSService") { input in
-            var (keys, id) = (RegionKeys(region: "us-east-1"), "")
+            var (keys, id) = (RegionalKeyStore(region: "us-east-1"), "")
             let time = try need(TimeScale(factor: 1_000 * UInt64(1 + input.count % 16)))
             try Self.calls(input) { name, rest, now in
                 let json = try JSONValue(parsing: rest.replacing(bytes("$ID"), with: bytes(id)))
@@ -97,7 +97,7 @@ extension Harness {
                 return output
             }
             hold("what was taken outlives a restart") {
-                try RegionKeys.all(saved: JSONValue(parsing: RegionKeys.saved([keys]).serialized()))
+                try RegionalKeyStore.decodeAll(from: JSONValue(parsing: RegionalKeyStore.encodeAll([keys]).serialized()))
                     == [keys]
             }
         },
@@ -115,7 +115,7 @@ extension Harness {
     /// Answers a call with its own input, which takes any value through the writer too.
     private static func echo(_ call: ServiceCall) throws {
         let talk = MultiProtocolCall(call, CloudWatch.model)
-        _ = talk.reply(try need(talk.input), id: "1")
+        _ = talk.makeReply(try need(talk.input), requestID: "1")
     }
 
     /// Each line is asked a minute after the one before, until one is refused.

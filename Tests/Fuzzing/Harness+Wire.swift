@@ -23,13 +23,13 @@ extension Harness {
                     while let request = try parser.next() {
                         let bytes = parser.bytes
                         found += [Array(bytes[request.target]), Array(bytes[request.body])]
-                        _ = ContentEncoding.preferred(bytes, request.acceptEncoding)
+                        _ = ContentEncoding.negotiate(bytes, acceptEncoding: request.acceptEncoding)
                         _ = PercentCoding.decoded(bytes[request.query])
-                        _ = try? LambdaRESTRouter.translate(request, bytes)
+                        _ = try? LambdaRESTRouter.translateRequest(request, bytes)
                         // Else a request could be smuggled past the gateway in another one.
                         hold("a node sees the one request that the gateway saw") {
                             var (relayed, node) = ([UInt8](), RequestParser(limits: Self.roomy))
-                            parser.appendRelayed(request, to: &relayed)
+                            parser.appendProxiedRequest(request, to: &relayed)
                             node.append(relayed)
                             let seen = try need(node.next())
                             return node.bytes[seen.body] == bytes[request.body] && !seen.isControl
@@ -47,19 +47,19 @@ extension Harness {
                     parser.append(piece)
                     while let response = try parser.next() {
                         var relayed: [UInt8] = []
-                        parser.appendRelayed(response, keepsAlive: true, to: &relayed)
+                        parser.appendProxiedResponse(response, keepsAlive: true, to: &relayed)
                         found.append(relayed)
                     }
                 }
-                if let last = parser.last() { found.append(Array(parser.bytes[last.body])) }
+                if let last = parser.finishAtEOF() { found.append(Array(parser.bytes[last.body])) }
             }
         },
         Harness("channel-frame", "Base/HTTP") { input in
             try howeverCut(input) { (pieces, found: inout [[UInt8]]) in
-                var reader = ChannelReader(payloadBytesMax: ChannelFrame.requestBodyBytesMax)
+                var reader = MultiplexedFrameReader(payloadBytesMax: MultiplexedFrame.requestBodyBytesMax)
                 for piece in pieces {
                     let isValid = piece.withUnsafeBytes {
-                        reader.read($0) { frame in
+                        reader.readFrames($0) { frame in
                             found += [Array(frame.prefix), Array(frame.payload)]
                             return true
                         }
@@ -68,9 +68,9 @@ extension Harness {
                 }
                 var cache = LeaderCache()
                 for part in found {
-                    if let hint = LeaderHint(decoding: part) { cache.record(hint, node: 0) }
-                    _ = part.withUnsafeBytes { cache.leader(ofBody: $0, isRead: true) }
-                    _ = part.withUnsafeBytes { cache.leader(ofBody: $0, isRead: false) }
+                    if let hint = LeaderHint(decoding: part) { cache.recordHint(hint, node: 0) }
+                    _ = part.withUnsafeBytes { cache.findLeader(forRequestBody: $0, isRead: true) }
+                    _ = part.withUnsafeBytes { cache.findLeader(forRequestBody: $0, isRead: false) }
                 }
             }
         },
@@ -86,25 +86,25 @@ extension Harness {
             let value = try? JSONValue(parsing: input)
             input.withUnsafeBufferPointer {
                 var reader = JSONReader($0)
-                let isSkipped = (try? reader.skip()) != nil && (try? reader.finish()) != nil
+                let isSkipped = (try? reader.skipValue()) != nil && (try? reader.expectEndOfInput()) != nil
                 hold("what can be read can be skipped") { value == nil || isSkipped }
             }
-            for text in try [need(value).serialized(), bytes(need(value).pretty())] {
+            for text in try [need(value).serialized(), bytes(need(value).prettyPrinted())] {
                 hold("it is read as it was written") { try JSONValue(parsing: text) == value }
             }
         },
         Harness("compression", "Platform/Compression") { input in
             let limit = 1 << 18
             let body =
-                (try? Inflater.gzip(input[...], limit: limit))
-                ?? (try? Inflater.deflate(input[...], limit: limit))
+                (try? Inflater.decompressGzip(input[...], limit: limit))
+                ?? (try? Inflater.decompressZlib(input[...], limit: limit))
             let (file, size) = (
                 Decompressor(input.first == 0x1F ? .gzip : .zstd), 1 + input.count / 3
             )
             var read: [UInt8] = []
             for start in stride(from: 0, to: input.count, by: size) {
                 file.append(Array(input[start...].prefix(size)))
-                while read.count <= limit, let piece = try? file.next() { read += piece }
+                while read.count <= limit, let piece = try? file.nextChunk() { read += piece }
             }
             guard let body else { return try file.finish() }
             hold("a file is read like a body") { input.first != 0x1F || read == body }
@@ -113,18 +113,18 @@ extension Harness {
             let regions = [RoutedRegion(name: "a", rank: 0, roundTrips: [:])]
             var router = FailoverRouter(RoutingSettings(), regions: regions, seed: 1, now: .zero)
             _ = DNSQuery.recordCount(in: input)
-            let reply = try need(router.reply(to: input, from: "a"))
+            let reply = try need(router.makeDNSReply(to: input, from: "a"))
             hold("a reply fits, and names its question") {
                 reply.count <= 512 && reply[..<2] == input[..<2]
             }
-            hold("no reply is replied to") { router.reply(to: reply, from: "a") == nil }
+            hold("no reply is replied to") { router.makeDNSReply(to: reply, from: "a") == nil }
         },
         Harness("dax", "AWS/DaxWire") { input in
             let messages = try howeverCut(input) { (pieces, found: inout [[UInt8]]) in
                 var (framer, rest) = (DaxFramer(), [UInt8]())
                 for piece in pieces {
                     rest += piece
-                    while let message = try rest.withUnsafeBytes({ try framer.next(in: $0) }) {
+                    while let message = try rest.withUnsafeBytes({ try framer.nextMessage(in: $0) }) {
                         switch message {
                         case .request(let length):
                             found.append(Array(rest[..<length]))
@@ -134,11 +134,11 @@ extension Harness {
                     }
                 }
             }
-            let lists = AttributeLists()
+            let lists = AttributeListRegistry()
             for message in messages {
                 try message.withUnsafeBytes {
-                    _ = try? DaxRequest.tables(in: $0)
-                    let request = try DaxRequest.read($0, lists) { _ in Things.schema }
+                    _ = try? DaxRequest.tableNames(in: $0)
+                    let request = try DaxRequest.decode($0, lists: lists) { _ in Things.schema }
                     guard case .call(let call) = request else { return }
                     var answer: [UInt8] = []
                     call.appendResponse(.success(.getItem(.init(item: Things.item))), lists, to: &answer)
@@ -146,12 +146,12 @@ extension Harness {
             }
         },
         Harness("peer-frame", "Base/Primitives") { input in
-            let hello = FrameFormat.hello(from: NodeID(0), clusterKey: 1)
+            let hello = FrameFormat.encodeHello(from: NodeID(0), clusterKey: 1)
             try howeverCut(input) { (pieces, found: inout [ReceivedFrame]) in
                 var reader = FrameReader(ownHello: hello)
                 for piece in pieces {
                     piece.withUnsafeBytes { reader.append($0) }
-                    while let frame = try reader.next() { found.append(frame) }
+                    while let frame = try reader.nextFrame() { found.append(frame) }
                 }
             }
         },
@@ -182,9 +182,9 @@ extension Harness {
                 hold("it is read as it was written") {
                     try CatalogCommand(decoding: written).encoded == written
                 }
-            } else if (try? SharedEntryBody(decoding: input)) == nil {
+            } else if (try? SharedLogEntryBody(decoding: input)) == nil {
                 var catalog = Catalog(region: RegionID(1), ring: Self.ring, replicationFactor: 3)
-                try catalog.restore(input)
+                try catalog.restore(fromSnapshot: input)
             }
         },
     ]

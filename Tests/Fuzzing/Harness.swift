@@ -62,7 +62,7 @@ package struct Harness: Sendable {
     }
 
     private static func bytes(hex: some Sequence<UInt8>) -> [UInt8] {
-        let digits = hex.compactMap(HexDigit.value)
+        let digits = hex.compactMap(HexDigit.parse)
         return stride(from: 1, to: digits.count, by: 2).map {
             UInt8(digits[$0 - 1] << 4 | digits[$0])
         }

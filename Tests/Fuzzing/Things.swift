@@ -14,7 +14,7 @@ enum Things {
     )
 
     static let item =
-        (try? ItemJSON.read(
+        (try? ItemJSON.parseItem(
             bytes(
                 """
                 {"pk":{"S":"a"},"sk":{"N":"1"},"s":{"S":"str"},"n":{"N":"9.9e125"},"b":{"B":"AQI="},
@@ -26,7 +26,7 @@ enum Things {
         )) ?? Item()
 
     /// `:s` is the value of the item's `s`, and so on; `#a` names that attribute.
-    static let substitutions = try? Substitutions(
+    static let substitutions = try? ExpressionPlaceholders(
         names: [(bytes("#a"), bytes("s")), (bytes("#b"), bytes("x.y"))],
         values: ["sk", "s", "n", "b", "t", "z", "ss", "ns", "bs", "l", "m"].map {
             (bytes(":" + $0), Self.item.unpacked()[bytes($0)] ?? .null)

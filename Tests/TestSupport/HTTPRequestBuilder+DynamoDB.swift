@@ -4,6 +4,6 @@ import JSON
 extension HTTPRequestBuilder {
     /// A DynamoDB request without a signature.
     public static func dynamoDB(_ operation: String, host: String) -> HTTPRequestBuilder {
-        self.amazonJSON("DynamoDB_20120810." + operation, host: host)
+        self.awsJSONRequest("DynamoDB_20120810." + operation, host: host)
     }
 }

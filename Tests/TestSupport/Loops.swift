@@ -5,7 +5,7 @@ extension EventLoop {
     /// Runs until the condition holds; false when a minute did not suffice.
     package func run(until condition: @escaping () -> Bool) -> Bool {
         let deadline = self.now + 60_000_000_000
-        let timer = self.timer(afterNanoseconds: 0, everyNanoseconds: 1_000_000) {
+        let timer = self.startTimer(afterNanoseconds: 0, everyNanoseconds: 1_000_000) {
             if condition() || self.now > deadline { self.stop() }
         }
         self.run()

@@ -33,11 +33,11 @@ public indirect enum CBOR: Equatable, Sendable {
     /// The encoded item, using definite lengths, the shortest heads and 64-bit floats.
     public var encoded: [UInt8] {
         var out: [UInt8] = []
-        self.append(to: &out)
+        self.encode(into: &out)
         return out
     }
 
-    private func append(to out: inout [UInt8]) {
+    private func encode(into out: inout [UInt8]) {
         switch self {
         case .unsigned(let value): Self.appendHead(major: 0, argument: value, to: &out)
         case .negative(let value): Self.appendHead(major: 1, argument: value, to: &out)
@@ -49,21 +49,21 @@ public indirect enum CBOR: Equatable, Sendable {
             out += text.utf8
         case .array(let elements):
             Self.appendHead(major: 4, argument: UInt64(elements.count), to: &out)
-            for element in elements { element.append(to: &out) }
+            for element in elements { element.encode(into: &out) }
         case .map(let entries):
             Self.appendHead(major: 5, argument: UInt64(entries.count), to: &out)
             for entry in entries {
-                entry.key.append(to: &out)
-                entry.value.append(to: &out)
+                entry.key.encode(into: &out)
+                entry.value.encode(into: &out)
             }
         case .tagged(let tag, let value):
             Self.appendHead(major: 6, argument: tag, to: &out)
-            value.append(to: &out)
+            value.encode(into: &out)
         case .bool(let value): out.append(value ? 0xF5 : 0xF4)
         case .null: out.append(0xF6)
         case .float(let value):
             out.append(0xFB)
-            Self.append(value.bitPattern, width: 8, &out)
+            Self.appendBigEndian(value.bitPattern, width: 8, to: &out)
         }
     }
 
@@ -72,10 +72,10 @@ public indirect enum CBOR: Equatable, Sendable {
         var power: UInt8 = 0
         while power < 3, argument >> (8 << UInt64(power)) != 0 { power += 1 }
         out.append(major << 5 | (24 + power))
-        self.append(argument, width: 1 << Int(power), &out)
+        self.appendBigEndian(argument, width: 1 << Int(power), to: &out)
     }
 
-    private static func append(_ value: UInt64, width: Int, _ out: inout [UInt8]) {
+    private static func appendBigEndian(_ value: UInt64, width: Int, to out: inout [UInt8]) {
         for index in (0..<width).reversed() {
             out.append(UInt8(truncatingIfNeeded: value >> UInt64(8 * index)))
         }

@@ -17,7 +17,7 @@ public struct CBORReader: Sendable {
 
     public init(_ bytes: ArraySlice<UInt8>) { self.rest = bytes }
 
-    public mutating func next() throws(CBORError) -> CBOR { try self.readItem(depth: 0) }
+    public mutating func readNextItem() throws(CBORError) -> CBOR { try self.readItem(depth: 0) }
 
     private mutating func readItem(depth: Int) throws(CBORError) -> CBOR {
         guard depth < Self.depthMax else { throw .tooDeep }

@@ -11,10 +11,10 @@ extension JSONValue {
     }
 
     /// Seconds since 1970, with milliseconds.
-    public static func seconds(_ time: WallTime) -> JSONValue { .number(TimestampFormat.seconds(time)) }
+    public static func epochSeconds(_ time: WallTime) -> JSONValue { .number(TimestampFormat.formatEpochSeconds(time)) }
 
     /// Tags as a list, in the order of their keys.
-    public static func tags(_ tags: [String: String]) -> JSONValue {
+    public static func tagList(_ tags: [String: String]) -> JSONValue {
         let sorted = tags.sorted { $0.key < $1.key }
         return .array(sorted.map { ["Key": .string($0.key), "Value": .string($0.value)] })
     }

@@ -6,23 +6,23 @@ public struct ServiceModel: Sendable {
     public var namespace: String
     public var xmlNamespace: String
     /// The names of members that are times, or lists of times.
-    public var times: Set<String>
+    public var timestampMembers: Set<String>
     /// The names of members that are maps.
-    public var maps: Set<String>
+    public var mapMembers: Set<String>
     /// The shapes of errors by their codes, or by `Operation.Code`, where the two differ.
     public var errorShapes: [String: String]
 
     public init(
         namespace: String,
         xmlNamespace: String,
-        times: Set<String>,
-        maps: Set<String>,
+        timestampMembers: Set<String>,
+        mapMembers: Set<String>,
         errorShapes: [String: String]
     ) {
         self.namespace = namespace
         self.xmlNamespace = xmlNamespace
-        self.times = times
-        self.maps = maps
+        self.timestampMembers = timestampMembers
+        self.mapMembers = mapMembers
         self.errorShapes = errorShapes
     }
 }
@@ -48,7 +48,7 @@ public struct MultiProtocolCall: Sendable {
             self.wire = .cbor
             self.operation = operation
             var reader = CBORReader(call.body[...])
-            let json = call.body.isEmpty ? [:] : (try? reader.next())?.json
+            let json = call.body.isEmpty ? [:] : (try? reader.readNextItem())?.json
             self.input = reader.rest.isEmpty && json?.members != nil ? json : nil
         } else if !call.target.isEmpty {
             self.wire = .json
@@ -58,23 +58,23 @@ public struct MultiProtocolCall: Sendable {
             let parameters = call.query + ServiceCall.Parameter.parseList(call.body[...])
             self.wire = .query
             self.operation = parameters.first { $0.name == "Action" }?.value ?? ""
-            self.input = QueryForm.json(parameters)
+            self.input = QueryProtocolDecoder.decodeParameters(parameters)
         }
     }
 
     /// Encodes a successful response.
     ///
     /// The operation must be a known one, because its name becomes an XML element name.
-    public func reply(_ output: JSONValue, id: String) -> ServiceReply {
+    public func makeReply(_ output: JSONValue, requestID: String) -> ServiceReply {
         guard self.wire == .query else { return self.encodeReply(output, status: 200) }
         let content: JSONValue = [
-            self.operation + "Result": output, "ResponseMetadata": ["RequestId": .string(id)],
+            self.operation + "Result": output, "ResponseMetadata": ["RequestId": .string(requestID)],
         ]
-        let xml = QueryXML(self.operation + "Response", content, self.model)
+        let xml = QueryXMLWriter(self.operation + "Response", content, self.model)
         return ServiceReply(status: 200, contentType: "text/xml", body: xml.bytes)
     }
 
-    public func reply(_ failure: ServiceFailure, id: String) -> ServiceReply {
+    public func makeErrorReply(_ failure: ServiceFailure, requestID: String) -> ServiceReply {
         let fault = failure.status < 500 ? "Sender" : "Receiver"
         guard self.wire == .query else {
             let (shapes, name) = (self.model.errorShapes, failure.code)
@@ -91,13 +91,13 @@ public struct MultiProtocolCall: Sendable {
             "Type": .string(fault), "Code": .string(failure.code),
             "Message": .string(failure.message),
         ]
-        let xml = QueryXML("ErrorResponse", ["Error": error, "RequestId": .string(id)], self.model)
+        let xml = QueryXMLWriter("ErrorResponse", ["Error": error, "RequestId": .string(requestID)], self.model)
         return ServiceReply(status: failure.status, contentType: "text/xml", body: xml.bytes)
     }
 
     private func encodeReply(_ json: JSONValue, status: Int) -> ServiceReply {
         guard self.wire == .cbor else { return ServiceReply(json, .json10, status: status) }
-        let body = CBOR(json, times: self.model.times).encoded
+        let body = CBOR(json, times: self.model.timestampMembers).encoded
         var reply = ServiceReply(status: status, contentType: "application/cbor", body: body)
         reply.headers = [ServiceCall.Parameter("smithy-protocol", "rpc-v2-cbor")]
         return reply

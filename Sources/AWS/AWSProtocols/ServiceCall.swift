@@ -15,7 +15,7 @@ public struct ServiceCall: Equatable, Sendable {
 
         /// Reads a query, or the body of a form.
         public static func parseList(_ bytes: ArraySlice<UInt8>) -> [Parameter] {
-            PercentCoding.parameters(in: bytes).map { Parameter($0.name, $0.value) }
+            PercentCoding.parseQueryParameters(in: bytes).map { Parameter($0.name, $0.value) }
         }
     }
 
@@ -62,9 +62,9 @@ public struct ServiceCall: Equatable, Sendable {
         return json
     }
 
-    public func value(_ name: String) -> String? { self.values(name).first }
+    public func queryValue(_ name: String) -> String? { self.queryValues(name).first }
 
-    public func values(_ name: String) -> [String] {
+    public func queryValues(_ name: String) -> [String] {
         self.query.filter { $0.name == name }.map(\.value)
     }
 }

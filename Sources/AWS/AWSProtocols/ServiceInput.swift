@@ -13,7 +13,7 @@ public enum InputViolation: Sendable {
 public protocol ServiceInput {
     var json: JSONValue { get }
 
-    func rejection(of name: String, _ violation: InputViolation) -> ServiceFailure
+    func validationError(for name: String, _ violation: InputViolation) -> ServiceFailure
 }
 
 extension ServiceInput {
@@ -24,37 +24,37 @@ extension ServiceInput {
 
     /// Unwraps a required member, or throws if it is absent.
     public func require<Value>(_ name: String, _ value: Value?) throws(ServiceFailure) -> Value {
-        guard let value else { throw self.rejection(of: name, .absent) }
+        guard let value else { throw self.validationError(for: name, .absent) }
         return value
     }
 
     /// Converts an optional member with `read`, and throws if the conversion fails.
-    public func value<Value>(
+    public func readMember<Value>(
         _ name: String,
         as kind: String = "of another type",
         _ read: (JSONValue) -> Value?
     ) throws(ServiceFailure) -> Value? {
         guard let member = self[name] else { return nil }
-        guard let value = read(member) else { throw self.rejection(of: name, .wrongType(kind)) }
+        guard let value = read(member) else { throw self.validationError(for: name, .wrongType(kind)) }
         return value
     }
 
     /// Reads a 32-bit integer, the width that the service models use.
-    public func integer(_ name: String) throws(ServiceFailure) -> Int? {
-        try self.value(name, as: "an integer") { $0.int.flatMap { Int32(exactly: $0) } }
+    public func readInteger(_ name: String) throws(ServiceFailure) -> Int? {
+        try self.readMember(name, as: "an integer") { $0.int.flatMap { Int32(exactly: $0) } }
             .map { Int($0) }
     }
 
     /// Reads a string and validates its length in code points.
-    public func text(_ name: String, _ length: ClosedRange<Int>) throws(ServiceFailure) -> String? {
-        guard let text = try self.value(name, as: "a string", { $0.string }) else { return nil }
+    public func readString(_ name: String, length: ClosedRange<Int>) throws(ServiceFailure) -> String? {
+        guard let text = try self.readMember(name, as: "a string", { $0.string }) else { return nil }
         let count = text.unicodeScalars.count
         guard !length.contains(count) else { return text }
         let bound =
             count < length.lowerBound
             ? "greater than or equal to \(length.lowerBound)"
             : "less than or equal to \(length.upperBound)"
-        throw self.rejection(of: name, .length(of: text, rule: "have length " + bound))
+        throw self.validationError(for: name, .length(of: text, rule: "have length " + bound))
     }
 }
 
@@ -65,10 +65,10 @@ extension ServiceFailure {
     }
 
     /// Returns the error for a constraint violation at `path`, such as `Tags.member.1.Key`.
-    public static func constraint(
-        _ value: String?,
-        _ path: String,
-        _ rule: String,
+    public static func constraintViolation(
+        value: String?,
+        path: String,
+        rule: String,
         code: String = "ValidationException"
     ) -> ServiceFailure {
         let components = path.split(separator: ".").map { $0.prefix(1).lowercased() + $0.dropFirst() }

@@ -38,7 +38,7 @@ public struct AuditEvent: Sendable {
     public var isReadOnly = false
     public var address = ""
     public var userAgent = ""
-    /// The request parameters, as redacted by ``AuditParameters``.
+    /// The request parameters, as redacted by ``AuditRedactor``.
     public var parameters = JSONValue.null
     /// The permissions that the call requires.
     public var requiredPermissions: [(action: String, resource: String)] = []
@@ -60,7 +60,7 @@ public struct AuditEvent: Sendable {
     /// Builds the record of the call and its response.
     ///
     /// A nil status means that the request was never forwarded.
-    public func record(id: String, status: Int?, body: ArraySlice<UInt8>, requestID: String)
+    public func makeTrailRecord(id: String, status: Int?, body: ArraySlice<UInt8>, requestID: String)
         -> JSONValue
     {
         let isFailure = status.map { $0 >= 400 } ?? true
@@ -71,20 +71,20 @@ public struct AuditEvent: Sendable {
         let response = isRead ? try? JSONValue(parsing: Array(body)) : nil
         var record: JSONValue = [
             "eventVersion": "1.09", "userIdentity": self.caller.json,
-            "eventTime": .string(TimestampFormat.label(self.time).dropLast(4) + "Z"),
+            "eventTime": .string(TimestampFormat.formatStreamLabel(self.time).dropLast(4) + "Z"),
             "eventSource": .string(self.service + ".amazonaws.com"),
             "eventName": .string(self.name),
             "awsRegion": .string(self.region), "sourceIPAddress": .string(self.address),
             "userAgent": .string(self.userAgent),
         ]
-        if isFailure { record = record.adding(self.errorFields(status: status, response: response)) }
+        if isFailure { record = record.addingMembers(self.errorFields(status: status, response: response)) }
         let bytes = self.parameters.serialized().count
         let fits =
             bytes <= (isFailure ? Self.failedBytesMax : Self.partBytesMax)
-            && Self.depth(of: self.parameters) < JSONReader.depthMax
-        return record.adding([
-            "requestParameters": fits ? self.parameters : AuditParameters.omitted(bytes: bytes),
-            "responseElements": includesResponse ? response.map(AuditParameters.forManagementEvent) ?? .null : .null,
+            && Self.nestingDepth(of: self.parameters) < JSONReader.depthMax
+        return record.addingMembers([
+            "requestParameters": fits ? self.parameters : AuditRedactor.omissionMarker(bytes: bytes),
+            "responseElements": includesResponse ? response.map(AuditRedactor.redactManagementEvent) ?? .null : .null,
             "additionalEventData": [
                 "needs": .array(
                     self.requiredPermissions.map {
@@ -95,8 +95,8 @@ public struct AuditEvent: Sendable {
             "requestID": .string(requestID), "eventID": .string(id),
             "readOnly": .bool(self.isReadOnly),
             "resources": .array(self.resources), "eventType": "AwsApiCall",
-        ]).adding(self.service == "dynamodb" ? ["apiVersion": "2012-08-10"] : [:]).adding([
-            "managementEvent": .bool(!self.isDataEvent), "recipientAccountId": .string(OwnAccount.id),
+        ]).addingMembers(self.service == "dynamodb" ? ["apiVersion": "2012-08-10"] : [:]).addingMembers([
+            "managementEvent": .bool(!self.isDataEvent), "recipientAccountId": .string(EmulatedAccount.id),
             "eventCategory": self.isDataEvent ? "Data" : "Management",
         ])
     }
@@ -104,9 +104,9 @@ public struct AuditEvent: Sendable {
     /// Returns the nesting depth of a value.
     ///
     /// A record is one level deeper than its parameters and must stay within the parser's limit.
-    private static func depth(of json: JSONValue) -> Int {
+    private static func nestingDepth(of json: JSONValue) -> Int {
         guard let inner = json.array ?? json.members?.map(\.value) else { return 0 }
-        return 1 + inner.reduce(0) { max($0, self.depth(of: $1)) }
+        return 1 + inner.reduce(0) { max($0, self.nestingDepth(of: $1)) }
     }
 
     private func errorFields(status: Int?, response: JSONValue?) -> JSONValue {
@@ -121,7 +121,7 @@ public struct AuditEvent: Sendable {
         let hasValues = self.isDataEvent || self.name == "ExportTableToPointInTime"
         // Some of these messages quote the rejected value.
         if hasValues, type == "ValidationException" || type == "SerializationException" {
-            message = AuditParameters.redacted
+            message = AuditRedactor.redacted
         }
         return [
             "errorCode": .string(
@@ -141,7 +141,7 @@ public struct AuditEvent: Sendable {
             let arn = isStream ? need.resource : path.prefix(2).joined(separator: "/")
             guard seen.insert(arn).inserted else { return nil }
             return [
-                "accountId": .string(OwnAccount.id),
+                "accountId": .string(EmulatedAccount.id),
                 "type": isStream ? "AWS::DynamoDB::Stream" : "AWS::DynamoDB::Table",
                 "ARN": .string(arn),
             ]
@@ -151,7 +151,7 @@ public struct AuditEvent: Sendable {
 
 extension AuditEvent.Caller {
     fileprivate var json: JSONValue {
-        func json(_ type: JSONValue, _ known: Details) -> JSONValue {
+        func identityJSON(_ type: JSONValue, _ known: Details) -> JSONValue {
             [
                 "type": type, "principalId": .string(known.id), "arn": .string(known.arn),
                 "accountId": .string(known.account), "accessKeyId": .string(known.key),
@@ -160,15 +160,15 @@ extension AuditEvent.Caller {
         switch self {
         case .unknown(let key): return ["type": "Unknown", "accessKeyId": .string(key)]
         case .atoll: return ["type": "AWSService", "invokedBy": "atoll"]
-        case .root(let known): return json("Root", known)
+        case .root(let known): return identityJSON("Root", known)
         case .user(let known, let name):
-            return json("IAMUser", known).adding(["userName": .string(name)])
+            return identityJSON("IAMUser", known).addingMembers(["userName": .string(name)])
         case .session(let known, let role):
             let issuer: JSONValue = [
                 "type": "Role", "arn": .string("arn:aws:iam::\(known.account):role/\(role)"),
                 "accountId": .string(known.account), "userName": .string(role),
             ]
-            return json("AssumedRole", known).adding(["sessionContext": ["sessionIssuer": issuer]])
+            return identityJSON("AssumedRole", known).addingMembers(["sessionContext": ["sessionIssuer": issuer]])
         }
     }
 }

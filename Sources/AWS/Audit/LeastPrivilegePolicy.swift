@@ -8,7 +8,7 @@ public struct LeastPrivilegePolicy: Sendable {
 
     public init() {}
 
-    public mutating func add(_ record: TrailRecord) {
+    public mutating func add(_ record: AuditTrailRecord) {
         let needs = record.requiredPermissions
         if !needs.isEmpty { self.calls += 1 }
         for need in needs {

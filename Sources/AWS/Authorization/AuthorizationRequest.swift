@@ -26,7 +26,7 @@ public struct AuthorizationRequest {
         let decoded = try OperationDecoder.decode(operation, body: body, in: bytes, at: endpoint)
         self.operation = operation
         self.region = region
-        if let required = try DataPlanePermissions(operation: operation, region: region).required(for: decoded) {
+        if let required = try DataPlanePermissions(operation: operation, region: region).requiredPermissions(for: decoded) {
             self.body = .null
             // A batch requires a permission even if none of its statements can be parsed.
             self.requiredPermissions = required.isEmpty ? [RequiredPermission(operation.actions[0], .account)] : required
@@ -37,7 +37,7 @@ public struct AuthorizationRequest {
         } catch {
             throw ServiceError(.serialization, "The body is not JSON, or has a member twice")
         }
-        self.requiredPermissions = try ControlPlanePermissions(operation: operation, body: self.body, region: region).all()
+        self.requiredPermissions = try ControlPlanePermissions(operation: operation, body: self.body, region: region).requiredPermissions()
     }
 
     /// Creates a request to a service other than DynamoDB; without an ARN, the resource is `*`.
@@ -56,7 +56,7 @@ public struct AuthorizationRequest {
     public var tableLocators: [RegionalTableLocator?] { self.requiredPermissions.map(\.locator) }
 
     /// Returns the table metadata for a ``RequestAuthorizer``, or nil if `known` lacks any table.
-    public func tables(_ known: (RegionalTableLocator) -> TableAccessMetadata?) -> [TableAccessMetadata?]? {
+    public func resolveTableMetadata(_ known: (RegionalTableLocator) -> TableAccessMetadata?) -> [TableAccessMetadata?]? {
         var tables: [TableAccessMetadata?] = []
         tables.reserveCapacity(self.requiredPermissions.count)
         for permission in self.requiredPermissions {

@@ -14,9 +14,9 @@ struct ControlPlanePermissions {
         "BatchWriteItem", "DeleteItem", "GetItem", "PutItem", "Query", "Scan", "UpdateItem",
     ]
 
-    func all() throws(ServiceError) -> [RequiredPermission] {
-        let own = RequiredPermission(self.operation.actions[0], try self.resource())
-        func permissions(_ actions: [String], _ resource: Resource) -> [RequiredPermission] {
+    func requiredPermissions() throws(ServiceError) -> [RequiredPermission] {
+        let own = RequiredPermission(self.operation.actions[0], try self.targetResource())
+        func makePermissions(_ actions: [String], _ resource: IAMResource) -> [RequiredPermission] {
             actions.map { RequiredPermission("dynamodb:" + $0, resource) }
         }
         switch self.operation {
@@ -24,9 +24,9 @@ struct ControlPlanePermissions {
             let hasTags = self.body["Tags"]?.array?.isEmpty == false
             let hasPolicy = self.body["ResourcePolicy"]?.string != nil
             let more = (hasTags ? ["TagResource"] : []) + (hasPolicy ? ["PutResourcePolicy"] : [])
-            return [own] + permissions(more, own.resource)
+            return [own] + makePermissions(more, own.resource)
         case .restoreTableFromBackup, .restoreTableToPointInTime:
-            return [own] + permissions(Self.backfillActions, try self.table(self.body["TargetTableName"]))
+            return [own] + makePermissions(Self.backfillActions, try self.tableResource(self.body["TargetTableName"]))
         case .updateTable:
             var all = [own]
             let kinds = [
@@ -37,7 +37,7 @@ struct ControlPlanePermissions {
             for update in self.body["ReplicaUpdates"]?.array ?? [] {
                 for (kind, actions) in kinds {
                     guard let region = update[kind]?["RegionName"]?.string else { continue }
-                    all += permissions(actions, try self.table(self.body["TableName"], in: region))
+                    all += makePermissions(actions, try self.tableResource(self.body["TableName"], in: region))
                 }
             }
             return all
@@ -46,16 +46,16 @@ struct ControlPlanePermissions {
         case .createEventSourceMapping:
             let hasTags = self.body["Tags"]?.members?.isEmpty == false
             return [own] + (hasTags ? [RequiredPermission("lambda:TagResource", own.resource)] : [])
-                + permissions(["GetRecords"], try self.tableOrStream(self.body["EventSourceArn"]))
+                + makePermissions(["GetRecords"], try self.tableOrStreamResource(self.body["EventSourceArn"]))
         case .updateEventSourceMapping:
             let diverts = self.body["FunctionName"] != nil || self.body["DestinationConfig"] != nil
-            return [own] + permissions(diverts ? ["GetRecords"] : [], .account)
+            return [own] + makePermissions(diverts ? ["GetRecords"] : [], .account)
         default: return [own]
         }
     }
 
     /// Returns the resource named by the member that execution uses, ignoring all other members.
-    private func resource() throws(ServiceError) -> Resource {
+    private func targetResource() throws(ServiceError) -> IAMResource {
         if self.operation.api == .lambda { return .account }
         switch self.operation {
         case .listTables, .listStreams, .listBackups, .listGlobalTables, .listExports, .listImports,
@@ -64,45 +64,45 @@ struct ControlPlanePermissions {
         case .createGlobalTable, .updateGlobalTable, .describeGlobalTable,
             .describeGlobalTableSettings, .updateGlobalTableSettings:
             let name = self.body["GlobalTableName"]?.string ?? ""
-            return .named("arn:aws:dynamodb::\(OwnAccount.id):global-table/\(name)")
+            return .named("arn:aws:dynamodb::\(EmulatedAccount.id):global-table/\(name)")
         case .tagResource, .untagResource, .listTagsOfResource, .putResourcePolicy,
             .getResourcePolicy, .deleteResourcePolicy:
-            return try self.tableOrStream(self.body["ResourceArn"])
+            return try self.tableOrStreamResource(self.body["ResourceArn"])
         case .describeStream, .getShardIterator:
-            return try self.tableOrStream(self.body["StreamArn"])
-        case .describeBackup, .deleteBackup: return try self.subresource("backup", "BackupArn")
+            return try self.tableOrStreamResource(self.body["StreamArn"])
+        case .describeBackup, .deleteBackup: return try self.subresource(kind: "backup", arnMember: "BackupArn")
         case .restoreTableFromBackup:
-            return try self.subresource("backup", "BackupArn", in: self.region(of: "BackupArn"))
-        case .describeExport: return try self.subresource("export", "ExportArn")
-        case .describeImport: return try self.subresource("import", "ImportArn")
+            return try self.subresource(kind: "backup", arnMember: "BackupArn", in: self.arnRegion(inMember: "BackupArn"))
+        case .describeExport: return try self.subresource(kind: "export", arnMember: "ExportArn")
+        case .describeImport: return try self.subresource(kind: "import", arnMember: "ImportArn")
         case .describeBulkOperation, .cancelBulkOperation:
             return .named(self.body["BulkOperationArn"]?.string ?? "")
-        case .exportTableToPointInTime: return try self.table(self.body["TableArn"])
-        case .importTable: return try self.table(self.body["TableCreationParameters"]?["TableName"])
+        case .exportTableToPointInTime: return try self.tableResource(self.body["TableArn"])
+        case .importTable: return try self.tableResource(self.body["TableCreationParameters"]?["TableName"])
         case .restoreTableToPointInTime:
             let member = self.body["SourceTableArn"]?.string == nil ? "Name" : "Arn"
-            return try self.table(
+            return try self.tableResource(
                 self.body["SourceTable" + member],
-                in: self.region(of: "SourceTableArn")
+                in: self.arnRegion(inMember: "SourceTableArn")
             )
         case .describeContributorInsights, .updateContributorInsights:
             let index = self.body["IndexName"]?.string
-            return try self.table(self.body["TableName"], index.map { .index($0) } ?? .base)
-        default: return try self.table(self.body["TableName"])
+            return try self.tableResource(self.body["TableName"], index.map { .index($0) } ?? .base)
+        default: return try self.tableResource(self.body["TableName"])
         }
     }
 
-    private func table(
+    private func tableResource(
         _ named: JSONValue?,
-        _ part: Resource.Part = .base,
+        _ part: IAMResource.TableSubresource = .base,
         in region: String? = nil
-    ) throws(ServiceError) -> Resource {
+    ) throws(ServiceError) -> IAMResource {
         let text = named?.string ?? ""
         // Other parsers split by character or at colons first. Accept only names on which all
         // agree.
         let start = text.utf8.prefix { $0 != UInt8(ascii: "/") }
         let isPlain = start.count == text.utf8.count || start.count { $0 == UInt8(ascii: ":") } == 5
-        let name = RequestedTable.name(text)
+        let name = TableNameParser.tableName(from: text)
         guard isPlain, text.utf8.allSatisfy({ $0 < 0x80 }), !name.isEmpty, !name.contains("/")
         else {
             throw ServiceError(.validation, "The request names no table, nor the ARN of one")
@@ -110,25 +110,25 @@ struct ControlPlanePermissions {
         return .table(name, in: region ?? self.region, part)
     }
 
-    private func tableOrStream(_ arn: JSONValue?) throws(ServiceError) -> Resource {
+    private func tableOrStreamResource(_ arn: JSONValue?) throws(ServiceError) -> IAMResource {
         let path = (arn?.string ?? "").split(separator: "/", omittingEmptySubsequences: false)
-        guard path.count > 2 else { return try self.table(arn) }
-        return try self.table(arn, .stream(label: path.dropFirst(3).joined(separator: "/")))
+        guard path.count > 2 else { return try self.tableResource(arn) }
+        return try self.tableResource(arn, .stream(label: path.dropFirst(3).joined(separator: "/")))
     }
 
     /// Returns a backup, export or import, identified by its table and its last ARN segment.
     private func subresource(
-        _ kind: String,
-        _ member: String,
+        kind: String,
+        arnMember member: String,
         in region: String? = nil
-    ) throws(ServiceError) -> Resource {
+    ) throws(ServiceError) -> IAMResource {
         let path = (self.body[member]?.string ?? "").split(separator: "/")
         let rest = "\(kind)/\(path.last ?? "")"
-        return try self.table(self.body[member], .other(rest), in: region)
+        return try self.tableResource(self.body[member], .other(rest), in: region)
     }
 
     /// Returns the region in an ARN, because a restore's source may be in another region.
-    private func region(of member: String) -> String? {
+    private func arnRegion(inMember member: String) -> String? {
         let parts = self.body[member]?.string?.split(
             separator: ":",
             omittingEmptySubsequences: false

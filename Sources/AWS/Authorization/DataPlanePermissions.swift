@@ -10,19 +10,19 @@ struct DataPlanePermissions {
     let region: String
 
     /// Returns the required permissions, or nil for a control-plane call.
-    func required(for decoded: Operation) throws(ServiceError) -> [RequiredPermission]? {
+    func requiredPermissions(for decoded: Operation) throws(ServiceError) -> [RequiredPermission]? {
         switch decoded {
-        case .write(let write): [self.permission(on: write.table, ItemAccess(write))]
+        case .write(let write): [self.makePermission(on: write.table, ItemAccess(write))]
         case .getItem(let get):
             [
-                self.permission(
+                self.makePermission(
                     on: get.table,
                     ItemAccess(reading: [get.key], get.projection, get.attributesToGet, get.bindings)
                         .returningCapacity(get.returnConsumedCapacity)
                 )
             ]
-        case .query(let query): [self.permission(on: query.table, ItemAccess(query))]
-        case .scan(let scan): [self.permission(on: scan.table, ItemAccess(scan))]
+        case .query(let query): [self.makePermission(on: query.table, ItemAccess(query))]
+        case .scan(let scan): [self.makePermission(on: scan.table, ItemAccess(scan))]
         // DynamoDB gives a search none of the condition keys of fine-grained access control.
         case .searchVectors(let search):
             [
@@ -34,11 +34,11 @@ struct DataPlanePermissions {
         case .batchGetItem(let batch):
             batch.tables.map {
                 let use = ItemAccess(reading: $0.keys, $0.projection, $0.attributesToGet, $0.bindings)
-                return self.permission(on: $0.table, use.returningCapacity(batch.returnConsumedCapacity))
+                return self.makePermission(on: $0.table, use.returningCapacity(batch.returnConsumedCapacity))
             }
         case .batchWriteItem(let batch):
             batch.tables.map {
-                self.permission(on: $0.table, ItemAccess($0.writes).returningCapacity(batch.returnConsumedCapacity))
+                self.makePermission(on: $0.table, ItemAccess($0.writes).returningCapacity(batch.returnConsumedCapacity))
             }
         case .transactGetItems(let transaction):
             transaction.gets.map {
@@ -48,9 +48,9 @@ struct DataPlanePermissions {
         case .transactWriteItems(let transaction):
             transaction.actions.map {
                 let capacity = transaction.returnConsumedCapacity
-                return self.transactionPermission(Self.action(of: $0), on: $0.table, ItemAccess($0), capacity)
+                return self.transactionPermission(Self.iamAction(of: $0), on: $0.table, ItemAccess($0), capacity)
             }
-        case .statement(let statements): try self.required(for: statements)
+        case .statement(let statements): try self.requiredPermissions(for: statements)
         case .stream(.records(let iterator, _)):
             [
                 RequiredPermission(
@@ -69,35 +69,35 @@ struct DataPlanePermissions {
         }
     }
 
-    private func required(for statements: StatementOperation) throws(ServiceError) -> [RequiredPermission] {
-        func need(_ statement: Statement, _ returnsItem: Bool, _ capacity: ReturnConsumedCapacity)
+    private func requiredPermissions(for statements: StatementOperation) throws(ServiceError) -> [RequiredPermission] {
+        func statementPermission(_ statement: Statement, _ returnsItem: Bool, _ capacity: ReturnConsumedCapacity)
             -> RequiredPermission
         {
             let use = ItemAccess(statement, returnsItemOnFailure: returnsItem)
-            let (action, table) = (Self.action(of: statement), statement.table)
+            let (action, table) = (Self.iamAction(of: statement), statement.table)
             guard case .transaction = statements else {
-                return self.permission(action, on: table, use.returningCapacity(capacity))
+                return self.makePermission(action, on: table, use.returningCapacity(capacity))
             }
             return self.transactionPermission(action, on: table, use, capacity)
         }
-        func permissions(_ members: [StatementMember], _ capacity: ReturnConsumedCapacity) -> [RequiredPermission] {
+        func memberPermissions(_ members: [BatchedStatement], _ capacity: ReturnConsumedCapacity) -> [RequiredPermission] {
             // A statement that failed to parse is rejected and has no effect.
             members.compactMap { member in
-                member.statement.map { need($0, member.returnsItemOnConditionFailure, capacity) }
+                member.statement.map { statementPermission($0, member.returnsItemOnConditionFailure, capacity) }
             }
         }
         switch statements {
-        case .point(let point): return try self.required(for: StatementOperation.one(try point.fullyParsed()))
+        case .point(let point): return try self.requiredPermissions(for: StatementOperation.one(try point.fullyParsed()))
         case .one(let one):
             return [
-                need(one.statement, one.returnsItemOnConditionFailure, one.returnConsumedCapacity)
+                statementPermission(one.statement, one.returnsItemOnConditionFailure, one.returnConsumedCapacity)
             ]
-        case .batch(let batch): return permissions(batch.members, batch.returnConsumedCapacity)
-        case .transaction(let transaction): return permissions(transaction.members, transaction.returnConsumedCapacity)
+        case .batch(let batch): return memberPermissions(batch.members, batch.returnConsumedCapacity)
+        case .transaction(let transaction): return memberPermissions(transaction.members, transaction.returnConsumedCapacity)
         }
     }
 
-    private func permission(_ action: String? = nil, on table: String, _ use: ItemAccess) -> RequiredPermission {
+    private func makePermission(_ action: String? = nil, on table: String, _ use: ItemAccess) -> RequiredPermission {
         RequiredPermission(
             action ?? self.operation.actions[0],
             .table(table, in: self.region, use.index.map { .index($0) } ?? .base),
@@ -112,11 +112,11 @@ struct DataPlanePermissions {
         _ capacity: ReturnConsumedCapacity
     ) -> RequiredPermission {
         let use = use.returningCapacity(capacity)
-        use.enclosing = self.operation.name
-        return self.permission(action, on: table, use)
+        use.enclosingOperation = self.operation.name
+        return self.makePermission(action, on: table, use)
     }
 
-    private static func action(of write: ItemWrite) -> String {
+    private static func iamAction(of write: ItemWrite) -> String {
         switch write.action {
         case .put: "dynamodb:PutItem"
         case .update: "dynamodb:UpdateItem"
@@ -125,7 +125,7 @@ struct DataPlanePermissions {
         }
     }
 
-    private static func action(of statement: Statement) -> String {
+    private static func iamAction(of statement: Statement) -> String {
         switch statement {
         case .select: "dynamodb:PartiQLSelect"
         case .insert: "dynamodb:PartiQLInsert"

@@ -39,21 +39,21 @@ public final class FastPathAuthorizer {
         guard let subject = Self.operations.first(where: { $0.operation === operation })?.subject
         else { return nil }
         var (table, index, item) = (String?.none, String?.none, Range<Int>?.none)
-        let isPlain = Self.read(body, of: bytes) { (json) throws(JSONError) in
+        let isPlain = Self.withJSONReader(body, of: bytes) { (json) throws(JSONError) in
             try json.beginObject()
             while let name = try json.nextName() {
-                if json.isText(name, "TableName") {
+                if json.stringEquals(name, "TableName") {
                     guard table == nil else { return false }
                     table = try json.nextString()
-                } else if !json.isText(name, subject.name) {
-                    try json.skip()
+                } else if !json.stringEquals(name, subject.name) {
+                    try json.skipValue()
                 } else if index != nil || item != nil {
                     return false
                 } else if subject == .index {
                     index = try json.nextString()
                 } else {
                     item = json.offset..<body.upperBound
-                    try json.skip()
+                    try json.skipValue()
                 }
             }
             return true
@@ -67,13 +67,13 @@ public final class FastPathAuthorizer {
     }
 
     /// Returns whether the cached statements prove that a full evaluation would allow the request.
-    public func allows(_ identity: Identity, _ table: TableAccessMetadata, _ shortlists: PolicyMatchCache) -> Bool
+    public func allows(_ identity: Identity, on table: TableAccessMetadata, cache shortlists: PolicyMatchCache) -> Bool
     {
-        guard let entry = shortlists.entry(of: identity, table, self.action, index: self.index),
+        guard let entry = shortlists.findEntry(for: identity, table: table, action: self.action, index: self.index),
             !entry.needsFullEvaluation
         else { return false }
         var budget = PolicyEvaluationBudget()
-        let decision = entry.matchingStatements.decide(context: Context(authorizer: self, entry: entry), &budget)
+        let decision = entry.matchingStatements.authorize(context: Context(authorizer: self, entry: entry), &budget)
         return decision.isAllowed && !entry.needsFullEvaluation
     }
 
@@ -85,7 +85,7 @@ public final class FastPathAuthorizer {
         func values(of key: ContextKey) -> [String]? {
             if key.name == "dynamodb:leadingkeys" {
                 let name = self.entry.table.keys.partition[0].name
-                if let value = self.authorizer.string(named: name) { return [value] }
+                if let value = self.authorizer.stringAttribute(named: name) { return [value] }
             } else if !key.isDynamoDBKey, let values = self.entry.identity.context.values(of: key) {
                 return values
             }
@@ -97,17 +97,17 @@ public final class FastPathAuthorizer {
     /// Returns a string attribute of the key or item.
     ///
     /// The first match suffices, because nodes reject duplicate attributes.
-    private func string(named wanted: [UInt8]) -> String? {
+    private func stringAttribute(named wanted: [UInt8]) -> String? {
         guard let item = self.item else { return nil }
-        return Self.read(item, of: self.bytes) { (json) throws(JSONError) in
+        return Self.withJSONReader(item, of: self.bytes) { (json) throws(JSONError) in
             try json.beginObject()
             while let name = try json.nextName() {
                 guard json.withBytes(of: name, { $0.elementsEqual(wanted) }) else {
-                    try json.skip()
+                    try json.skipValue()
                     continue
                 }
                 try json.beginObject()
-                guard let type = try json.nextName(), json.isText(type, "S") else { return nil }
+                guard let type = try json.nextName(), json.stringEquals(type, "S") else { return nil }
                 let value = try json.nextString()
                 return try json.nextName() == nil ? value : nil
             }
@@ -116,7 +116,7 @@ public final class FastPathAuthorizer {
     }
 
     /// Runs `body` with a reader whose offsets index `bytes`, and returns nil on a parse error.
-    private static func read<Value>(
+    private static func withJSONReader<Value>(
         _ range: Range<Int>,
         of bytes: [UInt8],
         _ body: (inout JSONReader) throws(JSONError) -> Value?
@@ -131,7 +131,7 @@ public final class FastPathAuthorizer {
 
 extension JSONReader {
     fileprivate mutating func nextString() throws(JSONError) -> String {
-        let text = try self.string()
-        return self.string(of: text)
+        let text = try self.readString()
+        return self.decodeString(text)
     }
 }

@@ -10,34 +10,34 @@ import Primitives
 /// parsers and rejects it.
 extension ItemAccess {
     /// Returns the values of a condition key, whose `name` must be lowercase.
-    func values(of name: String, _ table: TableAccessMetadata?) -> [String]? {
+    func conditionValues(of name: String, table: TableAccessMetadata?) -> [String]? {
         switch name {
         case "dynamodb:leadingkeys", "dynamodb:firstpartitionkeyvalues":
-            self.partitionKeys(0, table)
+            self.partitionKeyValues(at: 0, table: table)
         case "dynamodb:attributes": self.attributes
-        case "dynamodb:select": self.select.map { [Self.selects[Int($0.rawValue)]] }
-        case "dynamodb:returnvalues": self.returnValues.map { [Self.returned[Int($0.rawValue)]] }
-        case "dynamodb:returnconsumedcapacity": [Self.capacities[Int(self.capacity.rawValue)]]
-        case "dynamodb:enclosingoperation": self.enclosing.map { [$0] }
+        case "dynamodb:select": self.select.map { [Self.selectNames[Int($0.rawValue)]] }
+        case "dynamodb:returnvalues": self.returnValues.map { [Self.returnValueNames[Int($0.rawValue)]] }
+        case "dynamodb:returnconsumedcapacity": [Self.capacityNames[Int(self.capacity.rawValue)]]
+        case "dynamodb:enclosingoperation": self.enclosingOperation.map { [$0] }
         case "dynamodb:fulltablescan": self.isFullScan(table).map { [String($0)] }
-        case "dynamodb:secondpartitionkeyvalues": self.partitionKeys(1, table)
-        case "dynamodb:thirdpartitionkeyvalues": self.partitionKeys(2, table)
-        case "dynamodb:fourthpartitionkeyvalues": self.partitionKeys(3, table)
+        case "dynamodb:secondpartitionkeyvalues": self.partitionKeyValues(at: 1, table: table)
+        case "dynamodb:thirdpartitionkeyvalues": self.partitionKeyValues(at: 2, table: table)
+        case "dynamodb:fourthpartitionkeyvalues": self.partitionKeyValues(at: 3, table: table)
         default: nil
         }
     }
 
-    private static let selects = [
+    private static let selectNames = [
         "ALL_ATTRIBUTES", "ALL_PROJECTED_ATTRIBUTES", "SPECIFIC_ATTRIBUTES", "COUNT",
     ]
-    private static let returned = ["NONE", "ALL_OLD", "UPDATED_OLD", "ALL_NEW", "UPDATED_NEW"]
-    private static let capacities = ["NONE", "TOTAL", "INDEXES"]
+    private static let returnValueNames = ["NONE", "ALL_OLD", "UPDATED_OLD", "ALL_NEW", "UPDATED_NEW"]
+    private static let capacityNames = ["NONE", "TOTAL", "INDEXES"]
 
     // MARK: Partition keys
 
     /// The values of the partition key's attribute at this position; an index may have four.
-    private func partitionKeys(_ position: Int, _ table: TableAccessMetadata?) -> [String]? {
-        guard let keys = table?.keys(of: self.index), position < keys.partition.count else {
+    private func partitionKeyValues(at position: Int, table: TableAccessMetadata?) -> [String]? {
+        guard let keys = table?.keySchema(ofIndex: self.index), position < keys.partition.count else {
             return nil
         }
         let name = keys.partition[position].name
@@ -49,35 +49,35 @@ extension ItemAccess {
             let condition =
                 text.flatMap { try? KeyConditionExpression(parsing: $0, &substitutions) }
                 ?? KeyConditionExpression(legacy)
-            let values = (try? condition.resolved(keys: keys))?.partition
+            let values = (try? condition.resolveIndexRange(keys: keys))?.partition
             return values?[position].keyText.map { [$0] }
         case .statement(.insert(let insertion)):
             return insertion.item[name]?.keyText.map { [$0] }
         case .statement(.update(let change)), .statement(.delete(let change)):
-            return Self.key(name, in: change.condition, keys)
+            return Self.keyValues(named: name, in: change.condition, keys: keys)
         case .statement(.exists(let selection)):
-            return Self.key(name, in: selection.condition, keys)
+            return Self.keyValues(named: name, in: selection.condition, keys: keys)
         case .statement(.select(let selection)):
-            return self.plan(selection, keys)?.branches?.compactMap(\.partition.keyText)
+            return self.makeReadPlan(for: selection, keys: keys)?.branches?.compactMap(\.partition.keyText)
         }
     }
 
-    private static func key(_ name: [UInt8], in condition: WhereCondition?, _ keys: IndexKeys)
+    private static func keyValues(named name: [UInt8], in condition: WhereCondition?, keys: IndexKeys)
         -> [String]?
     {
-        (try? condition?.key(keys.schema))?.key[name]?.keyText.map { [$0] }
+        (try? condition?.extractPrimaryKey(keys.schema))?.key[name]?.keyText.map { [$0] }
     }
 
-    private func plan(_ selection: SelectStatement, _ keys: IndexKeys) -> ReadPlan? {
+    private func makeReadPlan(for selection: SelectStatement, keys: IndexKeys) -> ReadPlan? {
         try? ReadPlan(selection, keys: keys.schema, isIndex: self.index != nil)
     }
 
     /// Returns whether a SELECT scans the entire table, or nil for other operations.
     private func isFullScan(_ table: TableAccessMetadata?) -> Bool? {
         guard case .statement(.select(let selection)) = self.scope,
-            let keys = table?.keys(of: self.index)
+            let keys = table?.keySchema(ofIndex: self.index)
         else { return nil }
-        return self.plan(selection, keys).map { $0.branches == nil } ?? false
+        return self.makeReadPlan(for: selection, keys: keys).map { $0.branches == nil } ?? false
     }
 
     // MARK: Attributes
@@ -87,7 +87,7 @@ extension ItemAccess {
         var names = self.names
         var substitutions = self.substitutions
         for (kind, text) in self.expressions {
-            names += (try? Self.attributes(kind, text, &substitutions)) ?? []
+            names += (try? Self.attributeNames(kind: kind, text: text, substitutions: &substitutions)) ?? []
         }
         switch self.scope {
         case .items(let items): names += items.flatMap { $0.entries.map(\.name) }
@@ -95,19 +95,19 @@ extension ItemAccess {
         case .statement(.insert(let insertion)): names += insertion.item.entries.map(\.name)
         case .statement(.select(let selection)), .statement(.exists(let selection)):
             names += selection.order.map(\.attribute)
-            names += Self.attributes(.condition, selection.condition?.clause)
+            names += Self.attributeNames(kind: .condition, clause: selection.condition?.clause)
         case .statement(.update(let change)), .statement(.delete(let change)):
-            names += Self.attributes(.update, change.update)
-            names += Self.attributes(.condition, change.condition?.clause)
+            names += Self.attributeNames(kind: .update, clause: change.update)
+            names += Self.attributeNames(kind: .condition, clause: change.condition?.clause)
         }
         var seen: Set<[UInt8]> = []
         return names.filter { seen.insert($0).inserted }.map { String(decoding: $0, as: UTF8.self) }
     }
 
-    private static func attributes(
-        _ kind: ExpressionKind,
-        _ text: [UInt8],
-        _ names: inout Substitutions
+    private static func attributeNames(
+        kind: ExpressionKind,
+        text: [UInt8],
+        substitutions names: inout ExpressionPlaceholders
     ) throws(ExpressionError) -> [[UInt8]] {
         switch kind {
         case .projection: return try ProjectionExpression(parsing: text, &names).attributes
@@ -121,10 +121,10 @@ extension ItemAccess {
 
     /// Returns a clause's top-level attributes, or all its names, even nested ones, if parsing
     /// fails.
-    private static func attributes(_ kind: ExpressionKind, _ clause: TranslatedClause?) -> [[UInt8]] {
+    private static func attributeNames(kind: ExpressionKind, clause: TranslatedClause?) -> [[UInt8]] {
         guard let clause else { return [] }
         guard
-            var names = try? Substitutions(
+            var names = try? ExpressionPlaceholders(
                 names: clause.names.isEmpty
                     ? nil : clause.namePlaceholders.map { ($0.placeholder, $0.name) },
                 values: clause.values.isEmpty
@@ -133,15 +133,15 @@ extension ItemAccess {
             )
         else { return clause.names }
         names.areOperatorsCounted = true
-        return (try? self.attributes(kind, clause.text, &names)) ?? clause.names
+        return (try? self.attributeNames(kind: kind, text: clause.text, substitutions: &names)) ?? clause.names
     }
 
-    private var substitutions: Substitutions {
-        let found = try? Substitutions(
+    private var substitutions: ExpressionPlaceholders {
+        let found = try? ExpressionPlaceholders(
             names: self.bindings.names?.map { ($0.placeholder, $0.name) },
             values: self.bindings.values?.map { ($0.placeholder, $0.value) }
         )
-        return found ?? Substitutions()
+        return found ?? ExpressionPlaceholders()
     }
 }
 

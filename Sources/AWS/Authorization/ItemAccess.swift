@@ -28,7 +28,7 @@ final class ItemAccess {
     var returnValues: ReturnValues?
     @exclusivity(unchecked) var capacity: ReturnConsumedCapacity
     /// The name of the enclosing transaction operation, if any.
-    var enclosing: String?
+    var enclosingOperation: String?
 
     private init(
         scope: Scope,
@@ -49,17 +49,17 @@ final class ItemAccess {
         return self
     }
 
-    private func add(_ kind: ExpressionKind, _ text: [UInt8]?) {
+    private func addExpression(_ kind: ExpressionKind, _ text: [UInt8]?) {
         if let text { self.expressions.append((kind, text)) }
     }
 
-    private func add(_ conditions: LegacyConditions?) {
+    private func addLegacyConditions(_ conditions: LegacyConditions?) {
         if let conditions { self.names += conditions.conditions.map(\.attribute) }
     }
 
     /// Without `Select` a read has the one that its other parameters imply.
-    private func recordRead(_ projection: [UInt8]?, _ legacy: [[UInt8]]?, _ select: Select?) {
-        self.add(.projection, projection)
+    private func recordRead(projection: [UInt8]?, attributesToGet legacy: [[UInt8]]?, select: Select?) {
+        self.addExpression(.projection, projection)
         if let legacy { self.names += legacy }
         let defaultSelect: Select = self.index == nil ? .allAttributes : .allProjectedAttributes
         self.select = select ?? (projection == nil && legacy == nil ? defaultSelect : .specificAttributes)
@@ -79,7 +79,7 @@ extension ItemAccess {
         _ bindings: ExpressionBindings
     ) {
         self.init(scope: .items(keys), bindings: bindings)
-        self.recordRead(projection, attributesToGet, nil)
+        self.recordRead(projection: projection, attributesToGet: attributesToGet, select: nil)
     }
 
     convenience init(_ write: ItemWrite) {
@@ -88,12 +88,12 @@ extension ItemAccess {
         case .put(let item), .delete(let item), .check(let item): self.init(scope: .items([item]))
         case .update(let key, let text):
             self.init(scope: .items([key]), names: write.attributeUpdates.map(\.attribute))
-            self.add(.update, text)
+            self.addExpression(.update, text)
         }
         self.bindings = terms.bindings
         self.capacity = terms.returnConsumedCapacity
-        self.add(.condition, terms.condition)
-        self.add(terms.expected)
+        self.addExpression(.condition, terms.condition)
+        self.addLegacyConditions(terms.expected)
         self.recordWrite(returning: terms.returnValues, andOnFailure: terms.returnsItemOnConditionFailure)
     }
 
@@ -114,10 +114,10 @@ extension ItemAccess {
             names: query.keyConditions.map(\.attribute),
             capacity: query.returnConsumedCapacity
         )
-        self.add(.keyCondition, query.keyCondition)
-        self.add(.filter, query.filter)
-        self.add(query.queryFilter)
-        self.recordRead(query.projection, query.attributesToGet, query.select)
+        self.addExpression(.keyCondition, query.keyCondition)
+        self.addExpression(.filter, query.filter)
+        self.addLegacyConditions(query.queryFilter)
+        self.recordRead(projection: query.projection, attributesToGet: query.attributesToGet, select: query.select)
     }
 
     convenience init(_ scan: ScanRequest) {
@@ -127,9 +127,9 @@ extension ItemAccess {
             bindings: scan.bindings,
             capacity: scan.returnConsumedCapacity
         )
-        self.add(.filter, scan.filter)
-        self.add(scan.scanFilter)
-        self.recordRead(scan.projection, scan.attributesToGet, scan.select)
+        self.addExpression(.filter, scan.filter)
+        self.addLegacyConditions(scan.scanFilter)
+        self.recordRead(projection: scan.projection, attributesToGet: scan.attributesToGet, select: scan.select)
     }
 
     convenience init(_ statement: Statement, returnsItemOnFailure: Bool) {
@@ -137,7 +137,7 @@ extension ItemAccess {
         switch statement {
         case .select(let selection):
             self.index = selection.source.index
-            self.recordRead(nil, selection.list == nil ? nil : selection.attributes, nil)
+            self.recordRead(projection: nil, attributesToGet: selection.list == nil ? nil : selection.attributes, select: nil)
         case .insert, .exists: self.recordWrite(returning: .none, andOnFailure: returnsItemOnFailure)
         case .update(let change), .delete(let change):
             let values: ReturnValues =

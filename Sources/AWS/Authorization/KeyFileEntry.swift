@@ -23,7 +23,7 @@ struct KeyFileEntry {
 
     // MARK: Values
 
-    func text(_ name: String) throws(KeyringError) -> String {
+    func readString(_ name: String) throws(KeyringError) -> String {
         guard let text = self.json[name]?.string else {
             throw self.makeError("'\(name)' must be a string")
         }
@@ -32,7 +32,7 @@ struct KeyFileEntry {
 
     /// Reads a string that is safe to use in an HTTP header.
     func headerSafeString(_ name: String) throws(KeyringError) -> String {
-        let text = try self.text(name)
+        let text = try self.readString(name)
         guard 1...2_048 ~= text.utf8.count, text.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F }) else {
             throw self.makeError(
                 "'\(name)' must be 1 to 2048 printable ASCII characters without spaces"
@@ -43,35 +43,35 @@ struct KeyFileEntry {
 
     /// Validates a user, role or session name against IAM's rules.
     func validatedName(_ name: String) throws(KeyringError) -> String {
-        guard PlainName.isPlain(name, punctuation: "+=,.@_-"), 1...64 ~= name.utf8.count else {
+        guard NameValidator.isAlphanumeric(name, allowing: "+=,.@_-"), 1...64 ~= name.utf8.count else {
             throw self.makeError("a name has 1 to 64 letters, digits and + = , . @ _ -")
         }
         return name
     }
 
-    func time(_ name: String) throws(KeyringError) -> WallTime {
+    func readTime(_ name: String) throws(KeyringError) -> WallTime {
         guard let seconds = self.json[name]?.uint64, seconds < 1 << 33 else {
             throw self.makeError("'\(name)' must be seconds since 1970")
         }
         return WallTime(seconds: seconds)
     }
 
-    func members(_ name: String) throws(KeyringError) -> [JSONValue.Member] {
+    func readMembers(_ name: String) throws(KeyringError) -> [JSONValue.Member] {
         guard let members = (self.json[name] ?? [:]).members else {
             throw self.makeError("'\(name)' must be a JSON object")
         }
         return members
     }
 
-    func list(_ name: String) throws(KeyringError) -> [JSONValue] {
+    func readList(_ name: String) throws(KeyringError) -> [JSONValue] {
         guard let list = (self.json[name] ?? []).array else {
             throw self.makeError("'\(name)' must be a list")
         }
         return list
     }
 
-    private func stringPairs(_ name: String) throws(KeyringError) -> [(key: String, value: String)] {
-        try self.members(name).map { (member) throws(KeyringError) in
+    private func readStringPairs(_ name: String) throws(KeyringError) -> [(key: String, value: String)] {
+        try self.readMembers(name).map { (member) throws(KeyringError) in
             guard let value = member.value.string else {
                 throw self.makeError("'\(member.name)' of '\(name)' must be a string")
             }
@@ -81,45 +81,45 @@ struct KeyFileEntry {
 
     // MARK: Grants
 
-    func account() throws(KeyringError) -> String {
-        guard self.json["account"] != nil else { return OwnAccount.id }
-        let account = try self.text("account")
+    func readAccountID() throws(KeyringError) -> String {
+        guard self.json["account"] != nil else { return EmulatedAccount.id }
+        let account = try self.readString("account")
         guard account.utf8.count == 12, account.utf8.allSatisfy({ 48...57 ~= $0 }) else {
             throw self.makeError("'account' must be twelve digits")
         }
         return account
     }
 
-    func tags() throws(KeyringError) -> [PrincipalTag] {
-        try self.stringPairs("tags").map { PrincipalTag(key: $0.key, value: $0.value) }
+    func readTags() throws(KeyringError) -> [PrincipalTag] {
+        try self.readStringPairs("tags").map { PrincipalTag(key: $0.key, value: $0.value) }
     }
 
     /// Builds the identity of a user or role; a session's policies narrow the role's permissions.
-    func identity(_ principal: Principal, session: KeyFileEntry? = nil) throws(KeyringError) -> Identity
+    func makeIdentity(_ principal: Principal, session: KeyFileEntry? = nil) throws(KeyringError) -> Identity
     {
-        var permissions = Permissions(identity: try self.policies())
+        var permissions = Permissions(identity: try self.readPolicies())
         if let boundary = self.json["boundary"] {
-            permissions.boundary = try self.policy(boundary, name: "boundary")
+            permissions.boundary = try self.parsePolicy(boundary, name: "boundary")
         }
-        permissions.session = try session?.policies() ?? []
-        let own = try session?.stringPairs("context") ?? []
+        permissions.session = try session?.readPolicies() ?? []
+        let own = try session?.readStringPairs("context") ?? []
         let context =
             own
-            + (try self.stringPairs("context").filter { pair in !own.contains { $0.key == pair.key } })
+            + (try self.readStringPairs("context").filter { pair in !own.contains { $0.key == pair.key } })
         return Identity(
             principal: principal,
             permissions: permissions,
-            context: FixedContext(context.map { ($0.key, [$0.value]) })
+            context: StaticRequestContext(context.map { ($0.key, [$0.value]) })
         )
     }
 
-    private func policies() throws(KeyringError) -> [Policy] {
-        try self.members("policies").map { (member) throws(KeyringError) in
-            try self.policy(member.value, name: member.name)
+    private func readPolicies() throws(KeyringError) -> [Policy] {
+        try self.readMembers("policies").map { (member) throws(KeyringError) in
+            try self.parsePolicy(member.value, name: member.name)
         }
     }
 
-    private func policy(_ document: JSONValue, name: String) throws(KeyringError) -> Policy {
+    private func parsePolicy(_ document: JSONValue, name: String) throws(KeyringError) -> Policy {
         do throws(PolicyError) {
             return try Policy(document, name: name, kind: .identity)
         } catch {

@@ -7,9 +7,9 @@ public final class Identity: Sendable {
     public let principal: Principal
     public let permissions: Permissions
     /// Condition keys added to each of the principal's requests, such as a web identity's `sub`.
-    let context: FixedContext
+    let context: StaticRequestContext
 
-    init(principal: Principal, permissions: Permissions, context: FixedContext) {
+    init(principal: Principal, permissions: Permissions, context: StaticRequestContext) {
         self.principal = principal
         self.permissions = permissions
         self.context = context
@@ -54,10 +54,10 @@ public struct Keyring: Sendable {
         )
         if let root = json["root"] {
             let entry = try KeyFileEntry(root, at: "root", known: ["key", "secret"])
-            try self.add(entry, of: Self.rootIdentity)
+            try self.addAccessKey(entry, of: Self.rootIdentity)
         }
         let grants = ["account", "tags", "context", "policies", "boundary"]
-        for user in try file.members("users") {
+        for user in try file.readMembers("users") {
             let entry = try KeyFileEntry(
                 user.value,
                 at: "user \(user.name)",
@@ -66,28 +66,28 @@ public struct Keyring: Sendable {
             let name = try self.validatedUniqueName(user.name, entry)
             let principal = Principal.user(
                 name,
-                account: try entry.account(),
-                tags: try entry.tags()
+                account: try entry.readAccountID(),
+                tags: try entry.readTags()
             )
-            try self.add(entry, of: try entry.identity(principal))
+            try self.addAccessKey(entry, of: try entry.makeIdentity(principal))
         }
-        for role in try file.members("roles") {
+        for role in try file.readMembers("roles") {
             let entry = try KeyFileEntry(role.value, at: "role \(role.name)", known: grants)
             let name = try self.validatedUniqueName(role.name, entry)
-            self.roles.append(try Self.session(nil, ofRole: name, entry))
+            self.roles.append(try Self.makeSessionIdentity(nil, ofRole: name, entry))
         }
-        for (index, session) in try file.list("sessions").enumerated() {
+        for (index, session) in try file.readList("sessions").enumerated() {
             let entry = try KeyFileEntry(
                 session,
                 at: "session \(index + 1)",
                 known: ["role", "name", "key", "secret", "token", "expires", "context", "policies"]
             )
-            let name = try entry.text("role")
+            let name = try entry.readString("role")
             guard let role = json["roles"]?[name] else {
                 throw entry.makeError("there is no role \(name)")
             }
             let granted = try KeyFileEntry(role, at: "role \(name)", known: grants)
-            try self.add(entry, of: try Self.session(entry, ofRole: name, granted))
+            try self.addAccessKey(entry, of: try Self.makeSessionIdentity(entry, ofRole: name, granted))
         }
     }
 
@@ -102,23 +102,23 @@ public struct Keyring: Sendable {
     }
 
     private static let rootIdentity = Identity(
-        principal: .root(account: OwnAccount.id),
+        principal: .root(account: EmulatedAccount.id),
         permissions: Permissions(identity: []),
-        context: FixedContext([])
+        context: StaticRequestContext([])
     )
 
-    private static func session(
+    private static func makeSessionIdentity(
         _ session: KeyFileEntry?,
         ofRole name: String,
         _ role: KeyFileEntry
     ) throws(KeyringError) -> Identity {
         let principal = Principal.session(
-            try session?.validatedName(try session?.text("name") ?? "") ?? self.sessionName,
+            try session?.validatedName(try session?.readString("name") ?? "") ?? self.sessionName,
             ofRole: name,
-            account: try role.account(),
-            tags: try role.tags()
+            account: try role.readAccountID(),
+            tags: try role.readTags()
         )
-        return try role.identity(principal, session: session)
+        return try role.makeIdentity(principal, session: session)
     }
 
     private func validatedUniqueName(_ name: String, _ entry: KeyFileEntry) throws(KeyringError) -> String {
@@ -126,7 +126,7 @@ public struct Keyring: Sendable {
         return try entry.validatedName(name)
     }
 
-    private mutating func add(_ entry: KeyFileEntry, of identity: Identity) throws(KeyringError) {
+    private mutating func addAccessKey(_ entry: KeyFileEntry, of identity: Identity) throws(KeyringError) {
         let id = try entry.headerSafeString("key")
         guard !id.contains("/"), !id.contains(",") else {
             throw entry.makeError("an access key cannot contain / or ,")
@@ -140,7 +140,7 @@ public struct Keyring: Sendable {
                 id: id,
                 secret: try entry.headerSafeString("secret"),
                 token: isSession ? try entry.headerSafeString("token") : nil,
-                expiresAt: isSession ? try entry.time("expires") : nil,
+                expiresAt: isSession ? try entry.readTime("expires") : nil,
                 identity: identity
             )
         )

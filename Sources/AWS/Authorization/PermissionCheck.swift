@@ -24,7 +24,7 @@ struct PermissionCheck: RequestContext {
         PolicyQuery(
             action: self.permission.action,
             resource: self.permission.resource.arn(self.table),
-            resourceAccount: OwnAccount.id
+            resourceAccount: EmulatedAccount.id
         )
     }
 
@@ -54,7 +54,7 @@ struct PermissionCheck: RequestContext {
 
     func values(of key: ContextKey) -> [String]? {
         if key.isDynamoDBKey {
-            return self.permission.access?.values(of: key.name, self.table)
+            return self.permission.access?.conditionValues(of: key.name, table: self.table)
         }
         if let values = self.identity?.context.values(of: key) { return values }
         let origin = self.authorizer.origin
@@ -65,7 +65,7 @@ struct PermissionCheck: RequestContext {
             return self.requestTags.filter { key.matches(tag: $0.key) }.map(\.value)
         case "aws:tagkeys": return self.requestTags.map(\.key) + self.removedTags
         case "aws:requestedregion": return [self.permission.locator?.region ?? self.authorizer.call.region]
-        case "aws:currenttime": return [TimestampFormat.label(origin.now).dropLast(4) + "Z"]
+        case "aws:currenttime": return [TimestampFormat.formatStreamLabel(origin.now).dropLast(4) + "Z"]
         case "aws:epochtime": return [String(origin.now.epochSecond)]
         case "aws:sourceip": return origin.address.map { [$0] }
         case "aws:useragent": return origin.userAgent.map { [$0] }
@@ -134,7 +134,7 @@ struct PermissionCheck: RequestContext {
         }
         explanation["statements"] = .array(
             findings.map {
-                $0.statement.json.adding([
+                $0.statement.json.addingMembers([
                     "effect": $0.denies ? "Deny" : "Allow", "applies": .bool($0.applies),
                     "reason": .string($0.reason),
                 ])

@@ -59,7 +59,7 @@ public struct PolicyMatchCache {
         self.second = now.epochSecond
     }
 
-    func entry(of identity: Identity, _ table: TableAccessMetadata, _ action: String, index: String?)
+    func findEntry(for identity: Identity, table: TableAccessMetadata, action: String, index: String?)
         -> Entry?
     {
         var next = self.entries[Key(identity, table)]
@@ -74,11 +74,11 @@ public struct PolicyMatchCache {
         guard let use = check.permission.access, let table = check.table else {
             return check.matchingStatements(for: identity)
         }
-        if let entry = self.entry(of: identity, table, check.permission.action, index: use.index) {
+        if let entry = self.findEntry(for: identity, table: table, action: check.permission.action, index: use.index) {
             return entry.matchingStatements
         }
         // Do not cache entries for indexes that do not exist.
-        guard table.keys(of: use.index) != nil else { return check.matchingStatements(for: identity) }
+        guard table.keySchema(ofIndex: use.index) != nil else { return check.matchingStatements(for: identity) }
         let pair = Key(identity, table)
         let entry = Entry(check, identity, table, next: self.entries[pair])
         self.entries[pair] = entry

@@ -23,12 +23,12 @@ public struct RequestOrigin: Sendable {
 private struct PolicyCostTracker {
     private var budget = PolicyEvaluationBudget()
     /// The statement lists already charged; a transaction's members usually share one and pay once.
-    private var paid: [MatchingStatements] = []
+    private var chargedStatements: [MatchingStatements] = []
 
-    mutating func decide(_ check: PermissionCheck, by statements: MatchingStatements) -> PolicyDecision {
-        let isPaid = self.paid.contains { $0 === statements }
-        if !isPaid, check.authorizer.call.requiredPermissions.count > 1 { self.paid.append(statements) }
-        return statements.decide(context: check, isPaid: isPaid, &self.budget)
+    mutating func evaluate(_ check: PermissionCheck, against statements: MatchingStatements) -> PolicyDecision {
+        let isPaid = self.chargedStatements.contains { $0 === statements }
+        if !isPaid, check.authorizer.call.requiredPermissions.count > 1 { self.chargedStatements.append(statements) }
+        return statements.authorize(context: check, isPaid: isPaid, &self.budget)
     }
 }
 
@@ -47,28 +47,28 @@ public final class RequestAuthorizer {
     }
 
     /// Returns the error to send to the caller, or nil if the request is allowed.
-    public func rejection(of identity: Identity) -> ServiceError? {
+    public func denialError(for identity: Identity) -> ServiceError? {
         var cache = PolicyMatchCache()
-        return self.rejection(of: identity, &cache)
+        return self.denialError(for: identity, cache: &cache)
     }
 
     /// Returns the error for the caller, if any, reusing statements cached by earlier requests.
-    public func rejection(of identity: Identity, _ cache: inout PolicyMatchCache) -> ServiceError? {
+    public func denialError(for identity: Identity, cache: inout PolicyMatchCache) -> ServiceError? {
         cache.evictIfNeeded(now: self.origin.now)
         var costs = PolicyCostTracker()
         for position in self.call.requiredPermissions.indices {
             let check = PermissionCheck(position, of: self, for: identity)
             let statements = cache.matchingStatements(of: check, for: identity)
-            let decision = costs.decide(check, by: statements)
+            let decision = costs.evaluate(check, against: statements)
             guard !decision.isAllowed else { continue }
             let text = decision.rejectionMessage(of: identity.principal, statements.query)
             return ServiceError(.accessDenied, text ?? "")
         }
-        return self.rejectionOfNewPolicy(identity)
+        return self.checkNewPolicy(identity)
     }
 
     /// Rejects a new resource policy that is invalid or would accidentally lock out its author.
-    private func rejectionOfNewPolicy(_ identity: Identity) -> ServiceError? {
+    private func checkNewPolicy(_ identity: Identity) -> ServiceError? {
         let operation = self.call.operation
         guard operation == .putResourcePolicy || operation == .createTable else { return nil }
         let body = self.call.body
@@ -85,7 +85,7 @@ public final class RequestAuthorizer {
         var budget = PolicyEvaluationBudget()
         guard operation == .putResourcePolicy,
             body["ConfirmRemoveSelfResourceAccess"]?.bool != true,
-            !check.matchingStatements(for: identity, proposed: policy).decide(context: check, &budget)
+            !check.matchingStatements(for: identity, proposed: policy).authorize(context: check, &budget)
                 .isAllowed
         else { return nil }
         return ServiceError(
@@ -106,7 +106,7 @@ public final class RequestAuthorizer {
 
     /// The names of the key attributes of a table that the call is about.
     public func keyNames(of table: String) -> [String] {
-        let name = RequestedTable.name(table)
+        let name = TableNameParser.tableName(from: table)
         return self.tables.first { $0?.name == name }??.keyNames ?? []
     }
 
@@ -132,12 +132,12 @@ public final class RequestAuthorizer {
     }
 
     /// Explains the decision for each required permission, with the result of every statement.
-    public func explanation(for identity: Identity) -> JSONValue {
-        let rejection = self.rejection(of: identity)
+    public func explainDecision(for identity: Identity) -> JSONValue {
+        let rejection = self.denialError(for: identity)
         var (cache, costs) = (PolicyMatchCache(), PolicyCostTracker())
         let needs = self.call.requiredPermissions.indices.map { position in
             let check = PermissionCheck(position, of: self, for: identity)
-            let decision = costs.decide(check, by: cache.matchingStatements(of: check, for: identity))
+            let decision = costs.evaluate(check, against: cache.matchingStatements(of: check, for: identity))
             return check.explain(decision, for: identity)
         }
         return [

@@ -27,14 +27,14 @@ public struct RegionalTableLocator: Hashable, Sendable {
 ///
 /// The ARN is built from the names that execution uses, so a client cannot bypass a Deny statement
 /// by supplying a different account or region.
-enum Resource: Sendable {
+enum IAMResource: Sendable {
     /// The resource `*`, for operations that list or describe the account.
     case account
     /// A resource that is identified by its full ARN and has neither tags nor a policy.
     case named(String)
-    case table(RegionalTableLocator, Part)
+    case table(RegionalTableLocator, TableSubresource)
 
-    enum Part: Sendable {
+    enum TableSubresource: Sendable {
         case base
         case index(String)
         /// A stream; a nil label means the latest one.
@@ -43,14 +43,14 @@ enum Resource: Sendable {
         case other(String)
     }
 
-    static func table(_ name: String, in region: String, _ part: Part = .base) -> Resource {
+    static func table(_ name: String, in region: String, _ part: TableSubresource = .base) -> IAMResource {
         var locator = RegionalTableLocator(region: region, identifier: .name(name))
         if case .stream(let label) = part { locator.stream = label }
         return .table(locator, part)
     }
 
     static func arn(ofTable name: String, in region: String) -> String {
-        "arn:aws:dynamodb:\(region):\(OwnAccount.id):table/\(name)"
+        "arn:aws:dynamodb:\(region):\(EmulatedAccount.id):table/\(name)"
     }
 
     func arn(_ facts: TableAccessMetadata?) -> String {
@@ -73,11 +73,11 @@ enum Resource: Sendable {
 /// An action on a resource that policies must allow for a request to proceed.
 final class RequiredPermission {
     let action: String
-    let resource: Resource
+    let resource: IAMResource
     /// The accessed items, for data-plane operations.
     let access: ItemAccess?
 
-    init(_ action: String, _ resource: Resource, _ access: ItemAccess? = nil) {
+    init(_ action: String, _ resource: IAMResource, _ access: ItemAccess? = nil) {
         self.action = action
         self.resource = resource
         self.access = access

@@ -19,26 +19,26 @@ public final class TableAccessMetadata: Sendable {
 
     /// Parses the `table` member of a node's `access` page.
     public init?(_ json: JSONValue, region: String) {
-        guard let name = json["name"]?.string, let keys = json["keys"].flatMap(Self.keys) else {
+        guard let name = json["name"]?.string, let keys = json["keys"].flatMap(Self.parseKeySchema) else {
             return nil
         }
-        func tags(_ member: String) -> [Tag] {
+        func parseTags(_ member: String) -> [Tag] {
             (json[member]?.members ?? []).map { Tag(key: $0.name, value: $0.value.string ?? "") }
         }
         self.name = name
-        self.arn = Resource.arn(ofTable: name, in: region)
+        self.arn = IAMResource.arn(ofTable: name, in: region)
         self.keys = keys
         self.indexes = (json["indexes"]?.members ?? []).compactMap { index in
-            Self.keys(index.value).map { (index.name, $0) }
+            Self.parseKeySchema(index.value).map { (index.name, $0) }
         }
-        self.tags = tags("tags")
-        self.streamTags = tags("streamTags")
+        self.tags = parseTags("tags")
+        self.streamTags = parseTags("streamTags")
         self.stream = json["stream"]?.string
-        func policy(_ member: String, of owner: String) -> Policy? {
+        func parsePolicy(_ member: String, of owner: String) -> Policy? {
             json[member]?.string.flatMap { (try? Policy(text: $0, of: owner)) ?? Self.denyAll }
         }
-        self.policy = policy("policy", of: "table")
-        self.streamPolicy = policy("streamPolicy", of: "stream")
+        self.policy = parsePolicy("policy", of: "table")
+        self.streamPolicy = parsePolicy("streamPolicy", of: "stream")
     }
 
     /// The names of the table's key attributes.
@@ -47,13 +47,13 @@ public final class TableAccessMetadata: Sendable {
     }
 
     /// Returns the key schema of an index, or of the table if `index` is nil.
-    func keys(of index: String?) -> IndexKeys? {
+    func keySchema(ofIndex index: String?) -> IndexKeys? {
         guard let index else { return self.keys }
         return self.indexes.first { $0.name == index }?.keys
     }
 
-    private static func keys(_ json: JSONValue) -> IndexKeys? {
-        func attributes(_ name: String) -> [KeyAttribute] {
+    private static func parseKeySchema(_ json: JSONValue) -> IndexKeys? {
+        func parseAttributes(_ name: String) -> [KeyAttribute] {
             (json[name]?.array ?? []).compactMap { attribute in
                 guard let name = attribute.array?.first?.string,
                     let code = attribute.array?.last?.int.flatMap({ UInt8(exactly: $0) }),
@@ -62,7 +62,7 @@ public final class TableAccessMetadata: Sendable {
                 return KeyAttribute(name: Array(name.utf8), type: type)
             }
         }
-        let keys = IndexKeys(partition: attributes("partition"), sort: attributes("sort"))
+        let keys = IndexKeys(partition: parseAttributes("partition"), sort: parseAttributes("sort"))
         return keys.partition.isEmpty ? nil : keys
     }
 

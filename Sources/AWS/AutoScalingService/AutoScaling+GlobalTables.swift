@@ -6,7 +6,7 @@ public import Primitives
 /// The parts of a provisioned global table whose write scaling DynamoDB has already set up.
 ///
 /// DynamoDB sets up each part once, so a target that a user deregisters stays deregistered.
-struct ScalingSetup: Equatable, Sendable {
+struct WriteScalingSetup: Equatable, Sendable {
     /// Changes when the table is recreated or switched to on-demand mode.
     var epoch: String
     /// The resource IDs of the table and its indexes.
@@ -19,13 +19,13 @@ struct ScalingSetup: Equatable, Sendable {
 /// index, a replica or the table.
 extension AutoScaling {
     /// The bounds and the policy from which a target is created.
-    private struct Template {
+    private struct TargetTemplate {
         var bounds: ClosedRange<Int>
-        var policy: (name: String, settings: TrackingSettings)?
+        var policy: (name: String, settings: TargetTrackingSettings)?
     }
 
     private static let defaultUnitsMax = 40_000
-    private static let defaultSettings = TrackingSettings(target: 70)
+    private static let defaultSettings = TargetTrackingSettings(target: 70)
 
     /// Copies the targets and policies of a table to its new replica in this region.
     ///
@@ -41,10 +41,10 @@ extension AutoScaling {
         source.targets.compactMap { model in
             let key = model.key
             guard key.table == table, key.isWrite || self.targetIndex(of: key) == nil,
-                let template = source.template(of: key)
+                let template = source.targetTemplate(of: key)
             else { return nil }
-            let units = source.units(of: key) ?? model.bounds.lowerBound
-            return self.install(template, as: key, units: units, &cloudWatch, at: time)
+            let units = source.provisionedUnits(of: key) ?? model.bounds.lowerBound
+            return self.installTarget(template, as: key, units: units, &cloudWatch, at: time)
         }
     }
 
@@ -71,25 +71,25 @@ extension AutoScaling {
         guard observed.isActive || setup == nil || setup?.epoch == epoch else { return [] }
         let done = setup?.epoch == epoch ? setup?.resources ?? [] : []
         let keys = observed.throughputs.filter { $0.writes > 0 }.map {
-            ScalingKey(table: table, index: $0.index, isWrite: true)
+            ScalableTargetKey(table: table, index: $0.index, isWrite: true)
         }
-        let tableKey = ScalingKey(table: table, isWrite: true)
-        let tableTemplate = self.template(of: tableKey)
+        let tableKey = ScalableTargetKey(table: table, isWrite: true)
+        let tableTemplate = self.targetTemplate(of: tableKey)
         let isSwitched = observed.onDemandSince != nil && !done.contains(tableKey.resource)
         var failures: [ServiceFailure] = []
         for key in keys where !done.contains(key.resource) {
-            let own = self.template(of: key)
-            guard own?.policy == nil, let units = self.units(of: key) else { continue }
-            let copied = replicas.compactMap { $0.template(of: key) }.first { $0.policy != nil }
+            let own = self.targetTemplate(of: key)
+            guard own?.policy == nil, let units = self.provisionedUnits(of: key) else { continue }
+            let copied = replicas.compactMap { $0.targetTemplate(of: key) }.first { $0.policy != nil }
             guard var template = copied ?? Self.derivedTemplate(for: key, units: units, tableTemplate: tableTemplate, isSwitched: isSwitched) else {
                 continue
             }
             template.bounds = own?.bounds ?? template.bounds
-            if let failure = self.install(template, as: key, units: units, &cloudWatch, at: time) {
+            if let failure = self.installTarget(template, as: key, units: units, &cloudWatch, at: time) {
                 failures.append(failure)
             }
         }
-        let next = ScalingSetup(epoch: epoch, resources: keys.map(\.resource))
+        let next = WriteScalingSetup(epoch: epoch, resources: keys.map(\.resource))
         if next != setup {
             self.setups[table] = next
             self.changes += 1
@@ -97,9 +97,9 @@ extension AutoScaling {
         return failures
     }
 
-    private func template(of key: ScalingKey) -> Template? {
+    private func targetTemplate(of key: ScalableTargetKey) -> TargetTemplate? {
         self.targetIndex(of: key).map { self.targets[$0] }.map { target in
-            Template(bounds: target.bounds, policy: target.policy.map { ($0.name, $0.settings) })
+            TargetTemplate(bounds: target.bounds, policy: target.policy.map { ($0.name, $0.settings) })
         }
     }
 
@@ -107,28 +107,28 @@ extension AutoScaling {
     ///
     /// The result is nil for a table whose write scaling a user has disabled.
     private static func derivedTemplate(
-        for key: ScalingKey,
+        for key: ScalableTargetKey,
         units: Int,
-        tableTemplate: Template?,
+        tableTemplate: TargetTemplate?,
         isSwitched: Bool
-    ) -> Template? {
+    ) -> TargetTemplate? {
         if let bounds = tableTemplate?.bounds, let settings = tableTemplate?.policy?.settings {
-            return Template(
+            return TargetTemplate(
                 bounds: min(bounds.lowerBound, units)...max(bounds.upperBound, units),
                 policy: (key.defaultPolicyName, settings)
             )
         }
         guard isSwitched else { return nil }
-        return Template(
+        return TargetTemplate(
             bounds: units...max(Self.defaultUnitsMax, units),
             policy: (key.defaultPolicyName, Self.defaultSettings)
         )
     }
 
     /// Creates or updates a target; on an error it changes nothing and returns that error.
-    private mutating func install(
-        _ template: Template,
-        as key: ScalingKey,
+    private mutating func installTarget(
+        _ template: TargetTemplate,
+        as key: ScalableTargetKey,
         units: Int,
         _ cloudWatch: inout CloudWatch,
         at time: WallTime
@@ -153,7 +153,7 @@ extension AutoScaling {
                     createdAt: time
                 )
                 try policy.recreateAlarms(units, &self.ids, in: &cloudWatch, at: time)
-                former?.alarms.delete(in: &cloudWatch, at: time)
+                former?.alarms.deleteAll(in: &cloudWatch, at: time)
                 target.policy = policy
             }
             if let position { self.targets[position] = target } else { self.targets.append(target) }

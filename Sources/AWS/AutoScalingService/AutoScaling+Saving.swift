@@ -13,36 +13,36 @@ extension AutoScaling {
         }
         return [
             "setups": .array(setups),
-            "targets": .array(self.targets.map(self.saved)),
+            "targets": .array(self.targets.map(self.encodeTarget)),
             "activities": .array(self.activities.all.reversed().map(\.saved)),
         ]
     }
 
-    private func saved(_ target: ScalableTarget) -> JSONValue {
+    private func encodeTarget(_ target: ScalableTarget) -> JSONValue {
         let actions = target.actions.map {
-            $0.json(of: target, in: self.region).adding(["Zone": .string($0.zone.text)])
+            $0.toJSON(of: target, in: self.region).addingMembers(["Zone": .string($0.zone.text)])
         }
-        var json = target.json(in: self.region).adding([
+        var json = target.toJSON(in: self.region).addingMembers([
             "Id": .string(target.id), "Tags": target.tags.json, "Actions": .array(actions),
             "HasNewBounds": .bool(target.hasNewBounds),
         ])
-        json["Policy"] = target.policy.map { $0.json.adding(["Alarms": $0.alarms.saved]) }
+        json["Policy"] = target.policy.map { $0.json.addingMembers(["Alarms": $0.alarms.saved]) }
         return json
     }
 
     /// Restores saved state, skipping unreadable entries; missed scheduled actions do not run.
-    public mutating func restore(_ saved: JSONValue, at time: WallTime) {
+    public mutating func restoreState(_ saved: JSONValue, at time: WallTime) {
         for json in (saved["targets"]?.array ?? []).prefix(Self.targetsMax) {
             guard let target = try? self.decodeTarget(saved: json, at: time),
                 self.targetIndex(of: target.key) == nil
             else { continue }
             self.targets.append(target)
         }
-        for json in saved.list("setups") {
+        for json in saved.arrayMember("setups") {
             guard let table = json["table"]?.string, let epoch = json["epoch"]?.string else {
                 continue
             }
-            self.setups[table] = ScalingSetup(epoch: epoch, resources: json.texts("resources"))
+            self.setups[table] = WriteScalingSetup(epoch: epoch, resources: json.stringArrayMember("resources"))
         }
         for json in saved["activities"]?.array ?? [] {
             guard let activity = ScalingActivity(saved: json, serial: self.ids.nextSerial()) else { continue }
@@ -54,26 +54,26 @@ extension AutoScaling {
         -> ScalableTarget
     {
         let input = ScalingInput(json)
-        guard let bounds = try input.bounds().applied(to: 1...1) else { throw .invertedBounds }
+        guard let bounds = try input.readCapacityBounds().applied(to: 1...1) else { throw .invertedBounds }
         var target = ScalableTarget(
-            key: try input.key(),
-            id: try input.required("Id"),
+            key: try input.readTargetKey(),
+            id: try input.requireString("Id"),
             serial: self.ids.nextSerial(),
             createdAt: WallTime(saved: json["CreationTime"]?.real),
             bounds: bounds
         )
-        target.hasNewBounds = try input.bool("HasNewBounds") ?? false
-        try target.suspended.merge(try input.structure("SuspendedState"))
+        target.hasNewBounds = try input.readBool("HasNewBounds") ?? false
+        try target.suspended.merge(try input.readStructure("SuspendedState"))
         try target.tags.merge(input)
-        if let saved = try input.structure("Policy") {
+        if let saved = try input.readStructure("Policy") {
             var policy = TargetTrackingPolicy(
-                try saved.required("PolicyName"),
+                try saved.requireString("PolicyName"),
                 of: target,
                 in: self.region,
-                try TrackingSettings(saved, of: target.key),
+                try TargetTrackingSettings(saved, of: target.key),
                 createdAt: WallTime(saved: saved.json["CreationTime"]?.real)
             )
-            policy.alarms = TrackingAlarms(saved: saved.json["Alarms"] ?? [:])
+            policy.alarms = TargetTrackingAlarms(saved: saved.json["Alarms"] ?? [:])
             target.policy = policy
         }
         for saved in (json["Actions"]?.array ?? []).prefix(Self.actionsMax) {

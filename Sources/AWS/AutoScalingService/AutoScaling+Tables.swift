@@ -47,21 +47,21 @@ extension AutoScaling {
     private mutating func updateActivity(_ activity: ScalingActivity, _ cloudWatch: inout CloudWatch, at time: WallTime)
     {
         guard let change = activity.change else { return }
-        guard let units = self.units(of: activity.key) else {
-            return self.fail(activity, self.blocker(to: activity.key) ?? "", at: time)
+        guard let units = self.provisionedUnits(of: activity.key) else {
+            return self.failActivity(activity, reason: self.unscalableReason(for: activity.key) ?? "", at: time)
         }
         guard self.observedTables[activity.key.table]?.isActive == true else { return }
-        let done = "Successfully set \(ScalingActivity.describeGoal(activity.key, change.to)). "
+        let done = "Successfully set \(ScalingActivity.describeCapacity(of: activity.key, units: change.to)). "
         if units == change.to {
             let message = done + "Change successfully fulfilled by dynamodb."
-            self.activities.end(activity, .successful, message, at: time)
+            self.activities.endActivity(activity, status: .successful, message: message, at: time)
         } else if activity.status == .inProgress {
             let message = done + "Found it was later changed to \(units)."
-            self.activities.end(activity, .overridden, message, at: time)
+            self.activities.endActivity(activity, status: .overridden, message: message, at: time)
         } else if units != change.from {
             // The change was computed for another capacity, so a scale-out might now be a scale-in.
             let message = "The capacity was changed to \(units) before this was tried."
-            self.activities.end(activity, .overridden, message, at: time)
+            self.activities.endActivity(activity, status: .overridden, message: message, at: time)
             if !activity.isPolicyTriggered, let position = self.targetIndex(of: activity.key) {
                 self.targets[position].hasNewBounds = true
             }
@@ -72,7 +72,7 @@ extension AutoScaling {
         if activity.isPolicyTriggered, units == change.to {
             self.targets[position].policy?.recordScaling(by: change.to - change.from, at: time)
         }
-        self.updateAlarms(position, units, &cloudWatch, at: time)
+        self.updateAlarms(ofTarget: position, units: units, in: &cloudWatch, at: time)
     }
 
     /// Fails pending updates once the table's region has been unresponsive for too long.
@@ -83,7 +83,7 @@ extension AutoScaling {
             else {
                 continue
             }
-            self.fail(activity, "DynamoDB does not respond in \(self.region)", at: time)
+            self.failActivity(activity, reason: "DynamoDB does not respond in \(self.region)", at: time)
         }
     }
 
@@ -106,19 +106,19 @@ extension AutoScaling {
     }
 
     /// Records that DynamoDB accepted an update.
-    public mutating func handleAccepted(_ update: TableCapacityUpdate) { self.activities.markInProgress(update.activity) }
+    public mutating func handleUpdateAccepted(_ update: TableCapacityUpdate) { self.activities.markInProgress(update.activity) }
 
     /// Records that DynamoDB rejected an update with a non-retryable error.
-    public mutating func handleRejected(_ update: TableCapacityUpdate, _ message: String, at time: WallTime) {
+    public mutating func handleUpdateRejected(_ update: TableCapacityUpdate, _ message: String, at time: WallTime) {
         guard let activity = self.activities.openActivity(for: update.key), activity.id == update.activity else {
             return
         }
-        self.fail(activity, "Failed updating table: \(message)", at: time)
+        self.failActivity(activity, reason: "Failed updating table: \(message)", at: time)
     }
 
-    private mutating func fail(_ activity: ScalingActivity, _ reason: String, at time: WallTime) {
-        let goal = ScalingActivity.describeGoal(activity.key, activity.change?.to ?? 0)
-        self.activities.end(activity, .failed, "Failed to set \(goal). Reason: \(reason)", at: time)
+    private mutating func failActivity(_ activity: ScalingActivity, reason: String, at time: WallTime) {
+        let goal = ScalingActivity.describeCapacity(of: activity.key, units: activity.change?.to ?? 0)
+        self.activities.endActivity(activity, status: .failed, message: "Failed to set \(goal). Reason: \(reason)", at: time)
     }
 
     // MARK: Global tables
@@ -127,7 +127,7 @@ extension AutoScaling {
     public func policySummaries(of table: String) -> [JSONValue] {
         self.targets.compactMap { target in
             guard target.key.table == table, let policy = target.policy else { return nil }
-            var note = policy.settings.options.adding([
+            var note = policy.settings.options.addingMembers([
                 "RegionName": .string(self.region), "IsOfWrites": .bool(target.key.isWrite),
                 "PolicyName": .string(policy.name),
                 "MinimumUnits": .integer(target.bounds.lowerBound),

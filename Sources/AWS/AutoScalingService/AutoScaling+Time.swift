@@ -9,12 +9,12 @@ extension AutoScaling {
     /// Runs the scheduled actions that are due and responds to alarms.
     public mutating func advance(to time: WallTime, _ cloudWatch: inout CloudWatch) {
         for index in self.targets.indices {
-            self.runActions(index, at: time)
+            self.runScheduledActions(index, at: time)
             self.evaluatePolicy(index, &cloudWatch, at: time)
         }
     }
 
-    private mutating func runActions(_ index: Int, at time: WallTime) {
+    private mutating func runScheduledActions(_ index: Int, at time: WallTime) {
         var due: [(second: Int, action: ScheduledAction)] = []
         for slot in self.targets[index].actions.indices {
             guard let second = self.targets[index].actions[slot].pollDueTime(at: time) else { continue }
@@ -34,28 +34,28 @@ extension AutoScaling {
             guard let bounds = action.bounds.applied(to: self.targets[index].bounds) else {
                 let reason = ServiceFailure.invertedBounds.message
                 let message = "Failed to set \(goal). Reason: \(reason)"
-                self.activities.end(activity, .failed, message, at: time)
+                self.activities.endActivity(activity, status: .failed, message: message, at: time)
                 continue
             }
             self.targets[index].bounds = bounds
             self.targets[index].hasNewBounds = true
-            self.activities.end(activity, .successful, "Successfully set \(goal)", at: time)
+            self.activities.endActivity(activity, status: .successful, message: "Successfully set \(goal)", at: time)
         }
     }
 
     private mutating func evaluatePolicy(_ index: Int, _ cloudWatch: inout CloudWatch, at time: WallTime) {
         let target = self.targets[index]
         guard var policy = target.policy, !target.hasNewBounds,
-            let current = self.units(of: target.key), self.activities.openActivity(for: target.key) == nil
+            let current = self.provisionedUnits(of: target.key), self.activities.openActivity(for: target.key) == nil
         else { return }
         if policy.hasOutdatedAlarms(current, cloudWatch) {
-            return self.updateAlarms(index, current, &cloudWatch, at: time)
+            return self.updateAlarms(ofTarget: index, units: current, in: &cloudWatch, at: time)
         }
-        let decision = policy.decide(
-            current,
+        let decision = policy.decideCapacity(
+            current: current,
             within: target.bounds,
-            target.suspended,
-            cloudWatch,
+            suspended: target.suspended,
+            cloudWatch: cloudWatch,
             at: time
         )
         self.targets[index].policy = policy
@@ -76,11 +76,11 @@ extension AutoScaling {
         activity.notScaled = [
             ["Code": .string("AlreadyAt\(end)Capacity"), "\(end)Capacity": .integer(bound)]
         ]
-        self.activities.end(activity, .failed, nil, at: time)
+        self.activities.endActivity(activity, status: .failed, message: nil, at: time)
     }
 
     /// Recreates a policy's alarms for a new capacity.
-    mutating func updateAlarms(_ index: Int, _ units: Int, _ cloudWatch: inout CloudWatch, at time: WallTime)
+    mutating func updateAlarms(ofTarget index: Int, units: Int, in cloudWatch: inout CloudWatch, at time: WallTime)
     {
         guard var policy = self.targets[index].policy, policy.alarms.units != units else { return }
         // If CloudWatch is at its alarm limit, the old alarms stay, and one of them triggers a
@@ -100,9 +100,9 @@ extension AutoScaling {
             guard open.status == .pending,
                 open.change.map({ target.bounds.contains($0.to) }) == false
             else { return }
-            self.activities.end(open, .overridden, "The bounds were changed.", at: time)
+            self.activities.endActivity(open, status: .overridden, message: "The bounds were changed.", at: time)
         }
-        let current = self.units(of: target.key)
+        let current = self.provisionedUnits(of: target.key)
         let fits = current.map { target.bounds.contains($0) }
         // A table that is being updated shows its old units, and the new ones may not fit.
         if fits == true, self.observedTables[target.key.table]?.isActive == false { return }
@@ -116,26 +116,26 @@ extension AutoScaling {
     }
 
     private mutating func beginActivity(
-        _ key: ScalingKey,
+        _ key: ScalableTargetKey,
         from: Int,
         to: Int,
         _ cause: String,
         at time: WallTime
     ) {
-        var activity = self.makeActivity(for: key, description: "Setting \(ScalingActivity.describeGoal(key, to)).", cause: cause, at: time)
-        activity.change = ScalingActivity.Change(from: from, to: to)
+        var activity = self.makeActivity(for: key, description: "Setting \(ScalingActivity.describeCapacity(of: key, units: to)).", cause: cause, at: time)
+        activity.change = ScalingActivity.CapacityChange(from: from, to: to)
         self.activities.add(activity)
     }
 
     private mutating func makeActivity(
-        for key: ScalingKey,
+        for key: ScalableTargetKey,
         description: String,
         cause: String,
         at time: WallTime
     ) -> ScalingActivity {
         ScalingActivity(
             key: key,
-            id: self.ids.uuid(),
+            id: self.ids.nextUUID(),
             serial: self.ids.nextSerial(),
             description: description,
             cause: cause,

@@ -14,7 +14,7 @@ public struct AutoScaling: Sendable {
     /// The latest observation of each existing table.
     var observedTables: [String: ObservedTableCapacity] = [:]
     /// The write scaling that DynamoDB has set up, by the name of the provisioned global table.
-    var setups: [String: ScalingSetup] = [:]
+    var setups: [String: WriteScalingSetup] = [:]
     var activities = ActivityLog()
     var ids: ScalingIDGenerator
     /// Counts the changes of targets, policies and actions.
@@ -36,7 +36,7 @@ public struct AutoScaling: Sendable {
 
     /// Returns the table whose scaling a request may change.
     public static func table(changedBy operation: String, _ input: JSONValue) -> String? {
-        operation.hasPrefix("Describe") ? nil : ScalingKey(input)?.table
+        operation.hasPrefix("Describe") ? nil : ScalableTargetKey(input)?.table
     }
 
     /// Executes a request; `zoneFile` reads a file from the time zone database.
@@ -58,18 +58,18 @@ public struct AutoScaling: Sendable {
         }
         var output: JSONValue = [:]
         switch operation {
-        case "RegisterScalableTarget": output = try self.register(input, at: time)
-        case "DeregisterScalableTarget": try self.deregister(input, &cloudWatch, at: time)
+        case "RegisterScalableTarget": output = try self.registerTarget(input, at: time)
+        case "DeregisterScalableTarget": try self.deregisterTarget(input, &cloudWatch, at: time)
         case "PutScalingPolicy": output = try self.putPolicy(input, &cloudWatch, at: time)
         case "DeleteScalingPolicy": try self.deletePolicy(input, &cloudWatch, at: time)
-        case "PutScheduledAction": try self.putAction(input, at: time, zoneFile)
-        case "DeleteScheduledAction": try self.deleteAction(input)
+        case "PutScheduledAction": try self.putScheduledAction(input, at: time, zoneFile)
+        case "DeleteScheduledAction": try self.deleteScheduledAction(input)
         case "TagResource":
             let index = try self.targetIndexByARN(input)
             try self.targets[index].tags.merge(input)
         case "UntagResource":
             let index = try self.targetIndexByARN(input)
-            try self.targets[index].tags.remove(try input.texts("TagKeys", max: 200))
+            try self.targets[index].tags.remove(try input.readStrings("TagKeys", max: 200))
         default:
             throw ServiceFailure(
                 "UnknownOperationException",
@@ -82,13 +82,13 @@ public struct AutoScaling: Sendable {
         return output
     }
 
-    func targetIndex(of key: ScalingKey) -> Int? { self.targets.firstIndex { $0.key == key } }
+    func targetIndex(of key: ScalableTargetKey) -> Int? { self.targets.firstIndex { $0.key == key } }
 
     /// Returns the last observed capacity, or nil if the resource is not scalable.
-    func units(of key: ScalingKey) -> Int? { self.observedTables[key.table]?.units(of: key) }
+    func provisionedUnits(of key: ScalableTargetKey) -> Int? { self.observedTables[key.table]?.provisionedUnits(of: key) }
 
     /// Returns the reason why a resource cannot be scaled, if any.
-    func blocker(to key: ScalingKey) -> String? {
+    func unscalableReason(for key: ScalableTargetKey) -> String? {
         guard let observed = self.observedTables[key.table] else {
             return "DynamoDB table does not exist: \(key.resource)"
         }

@@ -58,7 +58,7 @@ public struct ObservedTableCapacity: Equatable, Sendable {
     }
 
     /// Returns the provisioned units, or nil if the resource is not scalable.
-    func units(of key: ScalingKey) -> Int? {
+    func provisionedUnits(of key: ScalableTargetKey) -> Int? {
         guard !self.isOnDemand, let throughput = self.throughput(of: key.index) else { return nil }
         return key.isWrite ? throughput.writes : throughput.reads
     }
@@ -66,7 +66,7 @@ public struct ObservedTableCapacity: Equatable, Sendable {
 
 /// An UpdateTable request that auto scaling needs its host to send.
 public struct TableCapacityUpdate: Equatable, Sendable {
-    public let key: ScalingKey
+    public let key: ScalableTargetKey
     /// The new throughput of the table or index, including the unchanged dimension.
     public let throughput: ObservedTableCapacity.Throughput
     /// The replica whose read capacity changes, if any; write capacity is the same in all replicas.
@@ -80,16 +80,16 @@ public struct TableCapacityUpdate: Equatable, Sendable {
         if let replica {
             let own: JSONValue = ["ProvisionedThroughputOverride": reads]
             let change: JSONValue =
-                index.map { ["GlobalSecondaryIndexes": [$0.adding(own)]] } ?? own
+                index.map { ["GlobalSecondaryIndexes": [$0.addingMembers(own)]] } ?? own
             request["ReplicaUpdates"] = [
-                ["Update": change.adding(["RegionName": .string(replica)])]
+                ["Update": change.addingMembers(["RegionName": .string(replica)])]
             ]
             return request
         }
-        let both = reads.adding(["WriteCapacityUnits": .integer(self.throughput.writes)])
+        let both = reads.addingMembers(["WriteCapacityUnits": .integer(self.throughput.writes)])
         let change: JSONValue = ["ProvisionedThroughput": both]
-        guard let index else { return request.adding(change) }
-        request["GlobalSecondaryIndexUpdates"] = [["Update": index.adding(change)]]
+        guard let index else { return request.addingMembers(change) }
+        request["GlobalSecondaryIndexUpdates"] = [["Update": index.addingMembers(change)]]
         return request
     }
 }

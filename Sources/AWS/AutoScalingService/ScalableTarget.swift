@@ -5,16 +5,16 @@ import Primitives
 /// A capacity that is registered for scaling, with its policy and scheduled actions.
 struct ScalableTarget: Sendable {
     /// `SuspendedState`.
-    struct Suspension: Equatable, Sendable {
+    struct SuspendedState: Equatable, Sendable {
         var scalingIn = false
         var scalingOut = false
         var schedules = false
 
         /// Updates the flags that are present in `input` and keeps the others.
         mutating func merge(_ input: ScalingInput?) throws(ServiceFailure) {
-            self.scalingIn = try input?.bool("DynamicScalingInSuspended") ?? self.scalingIn
-            self.scalingOut = try input?.bool("DynamicScalingOutSuspended") ?? self.scalingOut
-            self.schedules = try input?.bool("ScheduledScalingSuspended") ?? self.schedules
+            self.scalingIn = try input?.readBool("DynamicScalingInSuspended") ?? self.scalingIn
+            self.scalingOut = try input?.readBool("DynamicScalingOutSuspended") ?? self.scalingOut
+            self.schedules = try input?.readBool("ScheduledScalingSuspended") ?? self.schedules
         }
 
         var json: JSONValue {
@@ -26,12 +26,12 @@ struct ScalableTarget: Sendable {
         }
     }
 
-    let key: ScalingKey
+    let key: ScalableTargetKey
     let id: String
     let serial: Int
     let createdAt: WallTime
     var bounds: ClosedRange<Int>
-    var suspended = Suspension()
+    var suspended = SuspendedState()
     var tags = ScalableTargetTags()
     /// DynamoDB has one metric for each dimension, and so one policy.
     var policy: TargetTrackingPolicy?
@@ -39,7 +39,7 @@ struct ScalableTarget: Sendable {
     /// Whether the bounds have changed and still need to be enforced.
     var hasNewBounds = false
 
-    static let role = "arn:aws:iam::\(OwnAccount.id)" + Self.rolePath
+    static let role = "arn:aws:iam::\(EmulatedAccount.id)" + Self.rolePath
     private static let rolePath =
         ":role/aws-service-role/dynamodb.application-autoscaling.amazonaws.com/"
         + "AWSServiceRoleForApplicationAutoScaling_DynamoDBTable"
@@ -51,24 +51,24 @@ struct ScalableTarget: Sendable {
 
     /// Returns the ARN prefix shared by all targets in a region.
     static func arnPrefix(in region: String) -> String {
-        "arn:aws:application-autoscaling:\(region):\(OwnAccount.id):scalable-target/0d26"
+        "arn:aws:application-autoscaling:\(region):\(EmulatedAccount.id):scalable-target/0d26"
     }
 
     func arn(in region: String) -> String {
         Self.arnPrefix(in: region) + self.id.filter { $0 != "-" }
     }
 
-    /// Returns the ARN of a `scalingPolicy` or `scheduledAction`, without the name suffix.
+    /// Returns the ARN of a `scalingPolicy` or `readScheduledAction`, without the name suffix.
     func arn(of kind: String, in region: String) -> String {
-        "arn:aws:autoscaling:\(region):\(OwnAccount.id):\(kind):\(self.id):resource/dynamodb/"
+        "arn:aws:autoscaling:\(region):\(EmulatedAccount.id):\(kind):\(self.id):resource/dynamodb/"
             + self.key.resource
     }
 
-    func json(in region: String) -> JSONValue {
-        self.key.json.adding([
+    func toJSON(in region: String) -> JSONValue {
+        self.key.json.addingMembers([
             "MinCapacity": .integer(self.bounds.lowerBound),
             "MaxCapacity": .integer(self.bounds.upperBound), "RoleARN": .string(Self.role),
-            "CreationTime": .seconds(self.createdAt), "SuspendedState": self.suspended.json,
+            "CreationTime": .epochSeconds(self.createdAt), "SuspendedState": self.suspended.json,
             "ScalableTargetARN": .string(self.arn(in: region)),
         ])
     }
@@ -83,8 +83,8 @@ struct ScalableTargetTags: Sendable {
     /// Atomically adds the tags in the `Tags` member.
     mutating func merge(_ input: ScalingInput) throws(ServiceFailure) {
         var tags = self.json
-        for tag in try input.value("Tags", { $0.members }) ?? [] {
-            try Self.check(key: tag.name)
+        for tag in try input.readMember("Tags", { $0.members }) ?? [] {
+            try Self.validate(key: tag.name)
             guard let value = tag.value.string, value.unicodeScalars.count <= 256 else {
                 throw .invalid(
                     "The value of the tag \(tag.name) must be a string of up to 256 characters"
@@ -101,11 +101,11 @@ struct ScalableTargetTags: Sendable {
     }
 
     mutating func remove(_ keys: [String]) throws(ServiceFailure) {
-        for key in keys { try Self.check(key: key) }
+        for key in keys { try Self.validate(key: key) }
         for key in keys { self.json[key] = nil }
     }
 
-    private static func check(key: String) throws(ServiceFailure) {
+    private static func validate(key: String) throws(ServiceFailure) {
         guard (1...128).contains(key.unicodeScalars.count) else {
             throw .invalid("The key of a tag has 1 to 128 characters")
         }

@@ -12,7 +12,7 @@ struct ScalingIDGenerator: Sendable {
         return self.count
     }
 
-    mutating func uuid() -> String {
+    mutating func nextUUID() -> String {
         ResourceID(high: self.random.next(), low: self.random.next()).text
     }
 }

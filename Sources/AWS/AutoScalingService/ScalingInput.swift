@@ -7,60 +7,60 @@ struct ScalingInput: ServiceInput {
 
     init(_ json: JSONValue) { self.json = json }
 
-    func rejection(of name: String, _ violation: InputViolation) -> ServiceFailure {
+    func validationError(for name: String, _ violation: InputViolation) -> ServiceFailure {
         switch violation {
         case .absent: .missingMember(name)
         case .wrongType:
             ServiceFailure("SerializationException", "The value of \(name) has another type")
-        case .length(let text, let rule): .constraint(text, name, rule)
+        case .length(let text, let rule): .constraintViolation(value: text, path: name, rule: rule)
         }
     }
 
-    func bool(_ name: String) throws(ServiceFailure) -> Bool? { try self.value(name) { $0.bool } }
+    func readBool(_ name: String) throws(ServiceFailure) -> Bool? { try self.readMember(name) { $0.bool } }
 
     /// Whole seconds since 1970, before the year 10000.
-    func time(_ name: String) throws(ServiceFailure) -> Int? {
-        try self.value(name) { $0.real.flatMap { (0..<253e9).contains($0) ? Int($0) : nil } }
+    func readTime(_ name: String) throws(ServiceFailure) -> Int? {
+        try self.readMember(name) { $0.real.flatMap { (0..<253e9).contains($0) ? Int($0) : nil } }
     }
 
-    func structure(_ name: String) throws(ServiceFailure) -> ScalingInput? {
-        try self.value(name) { $0.members == nil ? nil : ScalingInput($0) }
+    func readStructure(_ name: String) throws(ServiceFailure) -> ScalingInput? {
+        try self.readMember(name) { $0.members == nil ? nil : ScalingInput($0) }
     }
 
-    func text(_ name: String, max: Int = 1_600) throws(ServiceFailure) -> String? {
-        try self.text(name, 1...max)
+    func readString(_ name: String, max: Int = 1_600) throws(ServiceFailure) -> String? {
+        try self.readString(name, length: 1...max)
     }
 
-    func required(_ name: String, max: Int = 1_600) throws(ServiceFailure) -> String {
-        try self.require(name, try self.text(name, max: max))
+    func requireString(_ name: String, max: Int = 1_600) throws(ServiceFailure) -> String {
+        try self.require(name, try self.readString(name, max: max))
     }
 
-    func texts(_ name: String, max: Int = 50) throws(ServiceFailure) -> [String] {
-        let texts: [String]? = try self.value(name) { list in
+    func readStrings(_ name: String, max: Int = 50) throws(ServiceFailure) -> [String] {
+        let texts: [String]? = try self.readMember(name) { list in
             let texts = list.array?.compactMap(\.string)
             return texts?.count == list.array?.count ? texts : nil
         }
         guard let texts, texts.count > max else { return texts ?? [] }
         let shown = "[\(texts.joined(separator: ", "))]"
-        throw .constraint(shown, name, "have length less than or equal to \(max)")
+        throw .constraintViolation(value: shown, path: name, rule: "have length less than or equal to \(max)")
     }
 
     /// Reads the resource and dimension that the request refers to.
-    func key() throws(ServiceFailure) -> ScalingKey {
+    func readTargetKey() throws(ServiceFailure) -> ScalableTargetKey {
         for name in ["ServiceNamespace", "ResourceId", "ScalableDimension"] {
-            _ = try self.required(name)
+            _ = try self.requireString(name)
         }
-        guard let key = ScalingKey(self.json) else {
+        guard let key = ScalableTargetKey(self.json) else {
             throw .invalid("Unsupported service namespace, resource type or scalable dimension")
         }
         return key
     }
 
     /// `MinCapacity` and `MaxCapacity`.
-    func bounds() throws(ServiceFailure) -> CapacityBounds {
+    func readCapacityBounds() throws(ServiceFailure) -> CapacityBounds {
         let bounds = CapacityBounds(
-            min: try self.integer("MinCapacity"),
-            max: try self.integer("MaxCapacity")
+            min: try self.readInteger("MinCapacity"),
+            max: try self.readInteger("MaxCapacity")
         )
         for (name, units) in [("Minimum", bounds.min), ("Maximum", bounds.max)] where units ?? 1 < 1
         {
@@ -105,5 +105,5 @@ extension ServiceFailure {
         "Maximum capacity cannot be less than minimum capacity"
     )
 
-    static func missingMember(_ name: String) -> ServiceFailure { .constraint(nil, name, "not be null") }
+    static func missingMember(_ name: String) -> ServiceFailure { .constraintViolation(value: nil, path: name, rule: "not be null") }
 }

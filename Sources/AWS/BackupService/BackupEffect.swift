@@ -24,7 +24,7 @@ public enum BackupEffectOwner: Hashable, Sendable {
     case task(UInt64)
 }
 
-/// An action that ``Backups`` needs its host to perform.
+/// An action that ``BackupCoordinator`` needs its host to perform.
 public enum BackupEffect: Equatable, Sendable {
     /// Sends a request, and completes with the response or error, or with nil if no node responds.
     case sendRequest(BackupEffectOwner, BackupNodeRequest)

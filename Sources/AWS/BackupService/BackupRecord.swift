@@ -16,11 +16,11 @@ struct BackupRecord: Equatable, Sendable {
     /// The copy's `moment`, `items` and `bytes`, or nil while the copy is being made.
     var copy: JSONValue?
 
-    var tableName: String { self.table.text("TableName") }
+    var tableName: String { self.table.stringOrEmpty("TableName") }
     var type: String { self.isSystem ? "SYSTEM" : "USER" }
 
     var arn: String {
-        let label = ARN.label(self.id, isSystem: self.isSystem)
+        let label = ARN.formatResourceID(self.id, isSystem: self.isSystem)
         return ARN.make("table/\(self.tableName)/backup/\(label)", in: self.region)
     }
 
@@ -36,21 +36,21 @@ struct BackupRecord: Equatable, Sendable {
     }
 
     /// `BackupDetails`.
-    func details(_ status: String) -> JSONValue {
+    func detailsJSON(status: String) -> JSONValue {
         var details: JSONValue = [
             "BackupArn": .string(self.arn), "BackupName": .string(self.name),
             "BackupStatus": .string(status), "BackupType": .string(self.type),
-            "BackupCreationDateTime": .seconds(self.createdAt),
+            "BackupCreationDateTime": .epochSeconds(self.createdAt),
         ]
         details["BackupSizeBytes"] = self.copy?["bytes"]
-        details["BackupExpiryDateTime"] = self.expiresAt.map { .seconds($0) }
+        details["BackupExpiryDateTime"] = self.expiresAt.map { .epochSeconds($0) }
         return details
     }
 
     /// `BackupDescription`.
-    func description(_ status: String) -> JSONValue {
+    func descriptionJSON(status: String) -> JSONValue {
         let definition = RestoredTableDefinition(self.table)
-        var source = self.table.selecting("TableName TableId TableArn KeySchema OnDemandThroughput")
+        var source = self.table.selectingMembers("TableName TableId TableArn KeySchema OnDemandThroughput")
         source["TableCreationDateTime"] = self.table["CreationDateTime"]
         source["ProvisionedThroughput"] = RestoredTableDefinition.provisionedThroughput(of: self.table)
         source["BillingMode"] = .string(definition.billingMode)
@@ -59,15 +59,15 @@ struct BackupRecord: Equatable, Sendable {
         source["ItemCount"] = self.copy?["items"] ?? self.table["ItemCount"]
         var features: JSONValue = [:]
         if !self.isSystem {
-            features = self.table.selecting("SSEDescription")
+            features = self.table.selectingMembers("SSEDescription")
             features["StreamDescription"] = self.table["StreamSpecification"]
             features["TimeToLiveDescription"] = self.timeToLive
-            for kind in RestoredTableDefinition.indexKinds where !definition.indexes(kind).isEmpty {
-                features[kind + "Indexes"] = .array(definition.indexes(kind))
+            for kind in RestoredTableDefinition.indexKinds where !definition.indexes(ofKind: kind).isEmpty {
+                features[kind + "Indexes"] = .array(definition.indexes(ofKind: kind))
             }
         }
         return [
-            "BackupDetails": self.details(status), "SourceTableDetails": source,
+            "BackupDetails": self.detailsJSON(status: status), "SourceTableDetails": source,
             "SourceTableFeatureDetails": features,
         ]
     }
@@ -86,12 +86,12 @@ extension BackupRecord {
         guard let id = saved["id"]?.uint64, let table = saved["table"] else { return nil }
         self.init(
             id: id,
-            region: saved.text("region"),
-            name: saved.text("name"),
+            region: saved.stringOrEmpty("region"),
+            name: saved.stringOrEmpty("name"),
             isSystem: saved["isOfSystem"] == true,
             table: table,
-            timeToLive: saved.nonNull("timeToLive"),
-            copy: saved.nonNull("copy")
+            timeToLive: saved.nonNullMember("timeToLive"),
+            copy: saved.nonNullMember("copy")
         )
     }
 }

@@ -1,6 +1,6 @@
 public import Primitives
 
-/// The cluster configuration that ``Backups`` depends on.
+/// The cluster configuration that ``BackupCoordinator`` depends on.
 public struct BackupSettings: Equatable, Sendable {
     /// The path of the backup store.
     public var backupStore: String
@@ -35,7 +35,7 @@ public struct BackupSettings: Equatable, Sendable {
 
     /// Returns a region's folder, which stays inside the store even for an untrusted region name.
     private func folder(of region: String) -> String {
-        self.backupStore + "/" + (PlainName.isValid(region) ? region : "_")
+        self.backupStore + "/" + (NameValidator.isValid(region) ? region : "_")
     }
 }
 

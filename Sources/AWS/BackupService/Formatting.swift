@@ -4,20 +4,20 @@ import Primitives
 
 extension JSONValue {
     /// A member that is not null.
-    func nonNull(_ name: String) -> JSONValue? { self[name].flatMap { $0 == .null ? nil : $0 } }
+    func nonNullMember(_ name: String) -> JSONValue? { self[name].flatMap { $0 == .null ? nil : $0 } }
 
-    func text(_ name: String) -> String { self[name]?.string ?? "" }
+    func stringOrEmpty(_ name: String) -> String { self[name]?.string ?? "" }
 
-    func elements(_ name: String) -> [JSONValue] { self[name]?.array ?? [] }
+    func arrayOrEmpty(_ name: String) -> [JSONValue] { self[name]?.array ?? [] }
 
     /// Reads a small number that a node has validated, truncating any fraction as DynamoDB does.
-    func boundedCount(_ name: String) -> Int? { self[name]?.real.map { Int(max(1, min($0, 1_000))) } }
+    func clampedInteger(_ name: String) -> Int? { self[name]?.real.map { Int(max(1, min($0, 1_000))) } }
 
     /// Returns an object with only the non-null members listed in the space-separated `names`.
-    func selecting(_ names: String) -> JSONValue {
+    func selectingMembers(_ names: String) -> JSONValue {
         .object(
             names.split(separator: " ").map(String.init).compactMap { name in
-                self.nonNull(name).map { Member(name, $0) }
+                self.nonNullMember(name).map { Member(name, $0) }
             }
         )
     }
@@ -46,11 +46,11 @@ extension JSONValue {
         return WallTime(nanoseconds: UInt64((bounded * 1_000_000).rounded()) * 1_000)
     }
 
-    static func nanoseconds(_ time: WallTime?) -> JSONValue { .count(time?.nanoseconds) }
+    static func nanoseconds(_ time: WallTime?) -> JSONValue { .integerOrNull(time?.nanoseconds) }
 
-    static func count(_ count: UInt64?) -> JSONValue { count.map { .integer($0) } ?? .null }
+    static func integerOrNull(_ count: UInt64?) -> JSONValue { count.map { .integer($0) } ?? .null }
 
-    static func text(_ text: String?) -> JSONValue { text.map { .string($0) } ?? .null }
+    static func stringOrNull(_ text: String?) -> JSONValue { text.map { .string($0) } ?? .null }
 }
 
 extension WallTime {
@@ -65,41 +65,41 @@ extension WallTime {
     func rounded(downTo unit: Nanoseconds) -> WallTime { self.before(self.nanoseconds % unit) }
 
     /// The time in the ISO 8601 format of DynamoDB's messages.
-    var iso: String { CivilTime.iso(Double(self.nanoseconds / 1_000_000) / 1_000) }
+    var iso: String { CivilTime.formatISO8601(Double(self.nanoseconds / 1_000_000) / 1_000) }
 }
 
 /// Names of resources: `arn:aws:dynamodb:REGION:ACCOUNT:table/T/backup/LABEL`.
 enum ARN {
     static func make(_ resource: String, in region: String) -> String {
-        "arn:aws:dynamodb:\(region):\(OwnAccount.id):\(resource)"
+        "arn:aws:dynamodb:\(region):\(EmulatedAccount.id):\(resource)"
     }
 
     /// Formats an ID (microseconds since 1970) like `01489602797149-73d8d5bc`, preserving sort
     /// order.
-    static func label(_ id: UInt64, isSystem: Bool = false) -> String {
+    static func formatResourceID(_ id: UInt64, isSystem: Bool = false) -> String {
         let hash = XXHash64.hash(Array(String(id).utf8)) & 0xF_FFFF
         let rest = isSystem ? 0 : (id % 1_000 + 1) << 20 | hash
-        return self.zeroPadded(id / 1_000, 14, radix: 10) + "-" + self.zeroPadded(rest, 8, radix: 16)
+        return self.zeroPadded(id / 1_000, width: 14, radix: 10) + "-" + self.zeroPadded(rest, width: 8, radix: 16)
     }
 
-    static func zeroPadded(_ value: UInt64, _ count: Int, radix: Int) -> String {
+    static func zeroPadded(_ value: UInt64, width count: Int, radix: Int) -> String {
         let text = String(value, radix: radix)
         return String(repeating: "0", count: max(0, count - text.utf8.count)) + text
     }
 
     /// Returns the region of an ARN, or nil if the string is not an ARN.
-    static func region(_ arn: String) -> String? {
+    static func region(of arn: String) -> String? {
         let parts = arn.split(separator: ":", omittingEmptySubsequences: false)
         return parts.count >= 6 ? String(parts[3]) : nil
     }
 
     /// The table that a name or an ARN names.
-    static func table(_ text: String) -> String {
+    static func tableName(from text: String) -> String {
         String(text.split(separator: "/").prefix(2).last ?? "")
     }
 
     /// Returns a key that sorts backups by age and is unique within a region.
-    static func sortKey(_ arn: String) -> String {
-        (arn.split(separator: "/").last ?? "") + "/" + self.table(arn)
+    static func backupSortKey(_ arn: String) -> String {
+        (arn.split(separator: "/").last ?? "") + "/" + self.tableName(from: arn)
     }
 }

@@ -20,7 +20,7 @@ public struct CloudWatch: Sendable {
     /// The approximate memory use of all samples.
     public var metricBytes: Int { self.store.bytes }
 
-    public mutating func record(
+    public mutating func recordSamples(
         _ samples: StatisticSet,
         of metric: Metric,
         unit: String = "None",
@@ -32,8 +32,8 @@ public struct CloudWatch: Sendable {
     // MARK: Alarms
 
     /// Creates or updates an alarm, which is first evaluated at the end of its next period.
-    public mutating func put(_ alarm: AlarmDefinition, at time: WallTime) throws(ServiceFailure) {
-        try self.registry.put(alarm, tags: [:], at: time)
+    public mutating func putAlarm(_ alarm: AlarmDefinition, at time: WallTime) throws(ServiceFailure) {
+        try self.registry.putAlarm(alarm, tags: [:], at: time)
     }
 
     public mutating func deleteAlarms(_ names: [String], at time: WallTime) {
@@ -57,7 +57,7 @@ public struct CloudWatch: Sendable {
             self.sweptAt = time.epochSecond
             self.store.evict(idleSince: time.epochSecond - MonitoringLimits.retention)
         }
-        self.registry.evaluate(self.store, until: time.epochSecond - lag, at: time)
+        self.registry.evaluateDueAlarms(self.store, until: time.epochSecond - lag, at: time)
         return self.drainChanges()
     }
 
@@ -84,7 +84,7 @@ public struct CloudWatch: Sendable {
         .array(
             self.alarms.map { alarm in
                 var json = alarm.definition.json
-                json["Tags"] = .tags(alarm.tags)
+                json["Tags"] = .tagList(alarm.tags)
                 return json
             }
         )
@@ -93,13 +93,13 @@ public struct CloudWatch: Sendable {
     /// Recreates the alarms in ``definitions``; neither states nor metrics are restored.
     ///
     /// - Returns: An error message for each alarm that could not be created.
-    public mutating func restore(_ definitions: JSONValue, at time: WallTime) -> [String] {
+    public mutating func restoreAlarms(_ definitions: JSONValue, at time: WallTime) -> [String] {
         var failures: [String] = []
         for json in definitions.array ?? [] {
             do throws(ServiceFailure) {
                 let input = CloudWatchInput(json)
-                let alarm = try AlarmDefinition(input, isComposite: input.has("AlarmRule"))
-                try self.registry.put(alarm, tags: try input.tags(), at: time)
+                let alarm = try AlarmDefinition(input, isComposite: input.hasMember("AlarmRule"))
+                try self.registry.putAlarm(alarm, tags: try input.readTags(), at: time)
             } catch {
                 failures.append(error.message)
             }

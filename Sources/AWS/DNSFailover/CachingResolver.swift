@@ -3,7 +3,7 @@ import Primitives
 /// Caches DNS responses, including empty ones, for their TTL, like a client's resolver.
 struct CachingResolver: Sendable {
     struct CachedRecord: Sendable {
-        var name: RouteName
+        var name: EndpointDNSName
         var origin: String
         /// The resolved region, or nil for an empty response.
         var region: String?
@@ -15,7 +15,7 @@ struct CachingResolver: Sendable {
 
     /// Returns the region that a name resolves to for a client, or nil if the response is empty.
     mutating func resolve(
-        _ name: RouteName,
+        _ name: EndpointDNSName,
         from origin: String,
         using router: inout FailoverRouter,
         now: Instant
@@ -28,7 +28,7 @@ struct CachingResolver: Sendable {
         return region
     }
 
-    func cachedRecord(_ name: RouteName, from origin: String, now: Instant) -> CachedRecord? {
+    func cachedRecord(_ name: EndpointDNSName, from origin: String, now: Instant) -> CachedRecord? {
         self.cache.first { now < $0.until && $0.name == name && $0.origin == origin }
     }
 }

@@ -6,7 +6,7 @@ public struct DNSQuery: Equatable, Sendable {
     private static let labelBytesMax = 63
     private static let nameBytesMax = 255
     /// The supported record types and their class.
-    enum Code {
+    enum RecordType {
         static let address: UInt16 = 1
         static let authority: UInt16 = 6
         static let text: UInt16 = 16
@@ -37,13 +37,13 @@ public struct DNSQuery: Equatable, Sendable {
         self.end = offset + 5
         guard self.end <= message.count else { return nil }
         self.type = message.bigEndianUInt16(at: offset + 1)
-        self.isInternetClass = message.bigEndianUInt16(at: offset + 3) == Code.internet
+        self.isInternetClass = message.bigEndianUInt16(at: offset + 3) == RecordType.internet
     }
 
     /// Returns a query for a name's A record.
-    public static func message(for name: RouteName) -> [UInt8] {
-        [0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0] + .dnsName(name.text) + .bigEndian(Code.address)
-            + .bigEndian(Code.internet)
+    public static func encodeQuery(for name: EndpointDNSName) -> [UInt8] {
+        [0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0] + .encodeDNSName(name.text) + .bigEndian(RecordType.address)
+            + .bigEndian(RecordType.internet)
     }
 
     /// Returns the number of records in the answer section, or nil for an error or a malformed
@@ -62,7 +62,7 @@ extension [UInt8] {
         }
     }
 
-    static func dnsName(_ text: String) -> [UInt8] {
+    static func encodeDNSName(_ text: String) -> [UInt8] {
         text.split(separator: ".").flatMap { [UInt8($0.utf8.count)] + $0.utf8 } + [0]
     }
 

@@ -3,23 +3,23 @@ public import Primitives
 
 extension FailoverRouter {
     /// Returns the state that `atoll route` shows, with times in nanoseconds on the clock of `now`.
-    public func json(now: Instant) -> JSONValue {
+    public func statusJSON(now: Instant) -> JSONValue {
         let settings = self.settings
         return [
-            "name": .string(RouteName.global.text), "policy": .string(settings.policy.rawValue),
-            "intervalMs": Self.milliseconds(settings.interval),
-            "timeoutMs": Self.milliseconds(settings.timeout),
+            "name": .string(EndpointDNSName.global.text), "policy": .string(settings.policy.rawValue),
+            "intervalMs": Self.millisecondsJSON(settings.interval),
+            "timeoutMs": Self.millisecondsJSON(settings.timeout),
             "threshold": .integer(settings.threshold),
             "table": settings.table.map { .string($0) } ?? .null,
-            "ttlMs": Self.milliseconds(settings.timeToLive),
-            "negativeTtlMs": Self.milliseconds(settings.negativeTimeToLive),
-            "now": .integer(now.nanoseconds), "regions": .array(self.members.map(Self.state)),
-            "answers": .array(self.members.map { self.resolutions(in: $0, now: now) }),
-            "events": .array(self.events.map(Self.json)),
+            "ttlMs": Self.millisecondsJSON(settings.timeToLive),
+            "negativeTtlMs": Self.millisecondsJSON(settings.negativeTimeToLive),
+            "now": .integer(now.nanoseconds), "regions": .array(self.members.map(Self.regionJSON)),
+            "answers": .array(self.members.map { self.resolutionJSON(in: $0, now: now) }),
+            "events": .array(self.events.map(Self.eventJSON)),
         ]
     }
 
-    private static func state(of member: Member) -> JSONValue {
+    private static func regionJSON(of member: RegionState) -> JSONValue {
         [
             "region": .string(member.name), "address": .string(member.region.addressText),
             "healthy": .bool(member.health.isHealthy),
@@ -30,23 +30,23 @@ extension FailoverRouter {
     }
 
     /// Returns the name server's response and the proxy's cached record for clients in a region.
-    private func resolutions(in origin: Member, now: Instant) -> JSONValue {
+    private func resolutionJSON(in origin: RegionState, now: Instant) -> JSONValue {
         let cached = self.resolver.cachedRecord(.global, from: origin.name, now: now)
         return [
             "from": .string(origin.name), "regions": .array(origin.advertised.map { .string($0) }),
             "held": cached?.region.map { .string($0) } ?? .null,
-            "heldForMs": cached.map { Self.milliseconds($0.until.since(now)) } ?? .null,
+            "heldForMs": cached.map { Self.millisecondsJSON($0.until.since(now)) } ?? .null,
         ]
     }
 
-    private static func json(of event: RouteEvent) -> JSONValue {
+    private static func eventJSON(of event: RouteEvent) -> JSONValue {
         [
             "at": .integer(event.at.nanoseconds), "kind": .string(event.kind.rawValue),
             "region": .string(event.region), "from": event.origin.map { .string($0) } ?? .null,
         ]
     }
 
-    private static func milliseconds(_ span: Nanoseconds) -> JSONValue {
+    private static func millisecondsJSON(_ span: Nanoseconds) -> JSONValue {
         .integer(span / 1_000_000)
     }
 }

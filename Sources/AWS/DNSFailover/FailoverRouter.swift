@@ -6,7 +6,7 @@ public import Primitives
 /// it fails open: if no region is healthy, all count as healthy, because a wrong response is no
 /// worse than none.
 public struct FailoverRouter: Sendable {
-    struct Member: Sendable {
+    struct RegionState: Sendable {
         var region: RoutedRegion
         var health: RegionHealth
         var isOn = true
@@ -23,7 +23,7 @@ public struct FailoverRouter: Sendable {
 
     public private(set) var settings: RoutingSettings
     /// The regions, ordered by rank.
-    private(set) var members: [Member] = []
+    private(set) var members: [RegionState] = []
     /// The most recent events, oldest first.
     public private(set) var events: [RouteEvent] = []
     /// The proxy's DNS cache.
@@ -48,37 +48,37 @@ public struct FailoverRouter: Sendable {
         self.settings = settings
         self.members = regions.map { region in
             var member =
-                self.member(region.name) ?? Member(region: region, health: RegionHealth(since: now))
+                self.regionState(named: region.name) ?? RegionState(region: region, health: RegionHealth(since: now))
             member.region = region
             return member
         }
         self.resolver.cache.removeAll { cached in
             cached.region.map { name in !regions.contains { $0.name == name } } ?? false
         }
-        self.updateAdvertised(now: now)
+        self.updateAdvertisedRegions(now: now)
     }
 
     /// Records a health check.
     ///
     /// A checker resolves the region's name each time, so every check fails while that record is
     /// empty.
-    public mutating func recordCheck(_ region: String, passed: Bool, now: Instant) {
+    public mutating func recordHealthCheck(_ region: String, passed: Bool, now: Instant) {
         let threshold = self.settings.threshold
-        self.updateMember(region, now: now) {
+        self.updateRegion(region, now: now) {
             let passed = passed && !$0.hasEmptyRecord
             return $0.health.recordCheck(passed: passed, threshold: threshold, now: now)
         }
     }
 
-    public mutating func set(_ region: String, isOn: Bool, now: Instant) {
-        self.updateMember(region, now: now) { member in
+    public mutating func setRoutingControl(_ region: String, isOn: Bool, now: Instant) {
+        self.updateRegion(region, now: now) { member in
             defer { member.isOn = isOn }
             return member.isOn == isOn ? [] : [isOn ? .switchedOn : .switchedOff]
         }
     }
 
-    public mutating func set(_ region: String, hasEmptyRecord isEmpty: Bool, now: Instant) {
-        self.updateMember(region, now: now) { member in
+    public mutating func setDNSRecord(of region: String, isEmpty: Bool, now: Instant) {
+        self.updateRegion(region, now: now) { member in
             defer { member.hasEmptyRecord = isEmpty }
             return member.hasEmptyRecord == isEmpty
                 ? [] : [isEmpty ? .recordEmptied : .recordRestored]
@@ -86,15 +86,15 @@ public struct FailoverRouter: Sendable {
     }
 
     /// Updates a region and logs the resulting events, ignoring regions that have been removed.
-    private mutating func updateMember(
+    private mutating func updateRegion(
         _ region: String,
         now: Instant,
-        _ body: (inout Member) -> [RouteEvent.Kind]
+        _ body: (inout RegionState) -> [RouteEvent.Kind]
     ) {
         guard let index = self.members.firstIndex(where: { $0.name == region }) else { return }
         let kinds = body(&self.members[index])
         for kind in kinds { self.logEvent(RouteEvent(at: now, kind, region)) }
-        if !kinds.isEmpty { self.updateAdvertised(now: now) }
+        if !kinds.isEmpty { self.updateAdvertisedRegions(now: now) }
     }
 
     // MARK: Queries
@@ -102,11 +102,11 @@ public struct FailoverRouter: Sendable {
     /// Resolves a name for a client in `origin`, or returns nil for an empty response.
     ///
     /// The global name is an alias of the chosen region's name, so it is empty if that record is.
-    public mutating func resolve(_ name: RouteName, from origin: String) -> String? {
-        let member: Member? =
+    public mutating func resolve(_ name: EndpointDNSName, from origin: String) -> String? {
+        let member: RegionState? =
             switch name {
-            case .global: self.pickByWeight(among: self.candidates(from: origin))
-            case .regional(let region): self.member(region)
+            case .global: self.pickByWeight(among: self.candidateRegions(from: origin))
+            case .regional(let region): self.regionState(named: region)
             }
         return member?.hasEmptyRecord == false ? member?.name : nil
     }
@@ -132,26 +132,26 @@ public struct FailoverRouter: Sendable {
         return region
     }
 
-    private func member(_ name: String) -> Member? { self.members.first { $0.name == name } }
+    private func regionState(named name: String) -> RegionState? { self.members.first { $0.name == name } }
 
     // MARK: Policies
 
     /// The regions that the policy may choose for a client: one, unless they are weighted.
-    private func candidates(from origin: String) -> [Member] {
-        let fit = self.members.preferring(\.isOn).preferring(\.health.isHealthy)
-        let (order, trips) = (self.settings.order, self.member(origin)?.region.roundTrips ?? [:])
+    private func candidateRegions(from origin: String) -> [RegionState] {
+        let fit = self.members.filterOrKeepAll(\.isOn).filterOrKeepAll(\.health.isHealthy)
+        let (order, trips) = (self.settings.order, self.regionState(named: origin)?.region.roundTrips ?? [:])
         switch self.settings.policy {
         case .latency: return fit.lowestCost { $0.name == origin ? 0 : (trips[$0.name] ?? 0) + 1 }
         case .failover: return fit.lowestCost { order.firstIndex(of: $0.name) ?? order.count }
-        case .weighted: return fit.preferring { self.settings.weight(of: $0.name) > 0 }
+        case .weighted: return fit.filterOrKeepAll { self.settings.weight(of: $0.name) > 0 }
         }
     }
 
-    private mutating func pickByWeight(among choices: [Member]) -> Member? {
+    private mutating func pickByWeight(among choices: [RegionState]) -> RegionState? {
         guard choices.count > 1 else { return choices.first }
         // If all weights are 0, the regions are equally likely.
         let weights = choices.map { UInt64(max(1, self.settings.weight(of: $0.name))) }
-        var lot = self.random.below(weights.reduce(0, +))
+        var lot = self.random.next(below: weights.reduce(0, +))
         for (choice, weight) in zip(choices, weights) {
             if lot < weight { return choice }
             lot -= weight
@@ -161,11 +161,11 @@ public struct FailoverRouter: Sendable {
 
     // MARK: Events
 
-    private mutating func updateAdvertised(now: Instant) {
+    private mutating func updateAdvertisedRegions(now: Instant) {
         let dependsOnOrigin = self.settings.policy == .latency
         for index in self.members.indices {
             let origin = self.members[index].name
-            let advertised = self.candidates(from: origin).filter { !$0.hasEmptyRecord }.map(\.name)
+            let advertised = self.candidateRegions(from: origin).filter { !$0.hasEmptyRecord }.map(\.name)
             guard advertised != self.members[index].advertised else { continue }
             self.members[index].advertised = advertised
             guard dependsOnOrigin || index == 0 else { continue }
@@ -182,9 +182,9 @@ public struct FailoverRouter: Sendable {
     }
 }
 
-extension [FailoverRouter.Member] {
+extension [FailoverRouter.RegionState] {
     /// Returns the members that satisfy a predicate, or all members if none does.
-    fileprivate func preferring(_ holds: (Element) -> Bool) -> Self {
+    fileprivate func filterOrKeepAll(_ holds: (Element) -> Bool) -> Self {
         self.contains(where: holds) ? self.filter(holds) : self
     }
 

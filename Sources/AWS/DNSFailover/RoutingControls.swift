@@ -16,7 +16,7 @@ public struct RoutingControls: Equatable, Sendable {
     public func isOn(_ region: String) -> Bool { !self.off.contains(region) }
 
     /// Sets several controls atomically; the safety rule applies only to the final state.
-    public mutating func set(
+    public mutating func setStates(
         _ states: [(region: String, isOn: Bool)],
         among regions: [String],
         overridesRule: Bool

@@ -58,7 +58,7 @@ public struct RoutedRegion: Equatable, Sendable {
 }
 
 /// A name that clients look up.
-public enum RouteName: Equatable, Sendable {
+public enum EndpointDNSName: Equatable, Sendable {
     /// Leads to the region that the policy chooses.
     case global
     case regional(String)

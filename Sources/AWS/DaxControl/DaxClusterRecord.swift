@@ -53,16 +53,16 @@ struct DaxClusterRecord: Sendable {
     /// Stores the settings shared by CreateCluster and UpdateCluster that have no effect in Atoll.
     mutating func mergeDetails(_ input: DaxInput) throws(ServiceFailure) {
         for name in ["Description", "PreferredMaintenanceWindow"] {
-            if let text = try input.text(name) { self.details[name] = .string(text) }
+            if let text = try input.readString(name) { self.details[name] = .string(text) }
         }
-        if let groups = try input.texts("SecurityGroupIds") {
+        if let groups = try input.readStrings("SecurityGroupIds") {
             self.details["SecurityGroups"] = .array(
                 groups.map { ["SecurityGroupIdentifier": .string($0), "Status": "active"] }
             )
         }
         let former = self.details["NotificationConfiguration"]
-        let topic = try input.text("NotificationTopicArn") ?? former?["TopicArn"]?.string
-        let status = try input.text("NotificationTopicStatus") ?? former?["TopicStatus"]?.string
+        let topic = try input.readString("NotificationTopicArn") ?? former?["TopicArn"]?.string
+        let status = try input.readString("NotificationTopicStatus") ?? former?["TopicStatus"]?.string
         guard topic != nil || status != nil else { return }
         var notification: JSONValue = ["TopicStatus": .string(status ?? "active")]
         notification["TopicArn"] = topic.map { .string($0) }
@@ -71,8 +71,8 @@ struct DaxClusterRecord: Sendable {
 
     mutating func mergeTags(_ list: [JSONValue]) throws(ServiceFailure) {
         for tag in list.map({ DaxInput($0) }) {
-            let key = try tag.require("Key", try tag.text("Key", 1...128))
-            self.tags[key] = try tag.text("Value", 0...256) ?? ""
+            let key = try tag.require("Key", try tag.readString("Key", length: 1...128))
+            self.tags[key] = try tag.readString("Value", length: 0...256) ?? ""
         }
         guard self.tags.count > DaxQuotas.tags else { return }
         let message = "A cluster can have at most \(DaxQuotas.tags) tags."
@@ -80,17 +80,17 @@ struct DaxClusterRecord: Sendable {
     }
 
     func arn(in region: String) -> String {
-        "arn:aws:dax:\(region):\(OwnAccount.id):cache/\(self.name)"
+        "arn:aws:dax:\(region):\(EmulatedAccount.id):cache/\(self.name)"
     }
 
-    func json(in region: String, _ host: DaxHostState) -> JSONValue {
+    func toJSON(in region: String, _ host: DaxHostState) -> JSONValue {
         let port = host.firstPort + self.slot * (1 + DaxQuotas.nodesPerCluster)
         let serving = host.serving[self.name] ?? []
         let nodes = self.nodes.map { node -> JSONValue in
             let state = serving.contains(node.position) ? "available" : "unavailable"
             return [
                 "NodeId": .string(self.id(of: node)),
-                "Endpoint": Self.endpoint(port + 1 + node.position), "NodeCreateTime": node.createdAt,
+                "Endpoint": Self.endpointJSON(port: port + 1 + node.position), "NodeCreateTime": node.createdAt,
                 "AvailabilityZone": .string(region + node.zone),
                 "NodeStatus": .string(node.pendingTask?.rawValue ?? state),
                 "ParameterGroupStatus": "in-sync",
@@ -100,17 +100,17 @@ struct DaxClusterRecord: Sendable {
             "ParameterGroupName": .string(self.parameterGroup), "ParameterApplyStatus": "in-sync",
             "NodeIdsToReboot": [],
         ]
-        return self.details.adding([
+        return self.details.addingMembers([
             "ClusterName": .string(self.name), "ClusterArn": .string(self.arn(in: region)),
             "Status": .string(self.status), "TotalNodes": .integer(nodes.count),
             "ActiveNodes": .integer(nodes.count { $0["NodeStatus"] == "available" }),
-            "ClusterDiscoveryEndpoint": Self.endpoint(port), "Nodes": .array(nodes),
+            "ClusterDiscoveryEndpoint": Self.endpointJSON(port: port), "Nodes": .array(nodes),
             "SubnetGroup": .string(self.subnetGroup), "ParameterGroup": group,
             "ClusterEndpointEncryptionType": "NONE", "NetworkType": "ipv4",
         ])
     }
 
-    private static func endpoint(_ port: Int) -> JSONValue {
+    private static func endpointJSON(port: Int) -> JSONValue {
         [
             "Address": "127.0.0.1", "Port": .integer(port),
             "URL": .string("dax://127.0.0.1:\(port)"),
@@ -126,7 +126,7 @@ extension DaxClusterRecord {
         }
         return [
             "ClusterName": .string(self.name), "Slot": .integer(self.slot), "Nodes": .array(nodes),
-            "ParameterGroupName": .string(self.parameterGroup), "Tags": .tags(self.tags),
+            "ParameterGroupName": .string(self.parameterGroup), "Tags": .tagList(self.tags),
             "SubnetGroupName": .string(self.subnetGroup), "Details": self.details,
         ]
     }
@@ -135,14 +135,14 @@ extension DaxClusterRecord {
     /// ports.
     init(saved input: DaxInput) throws(ServiceFailure) {
         self.init(
-            name: try input.identifier("ClusterName", of: "Cluster ID", max: 20),
-            slot: try input.integer("Slot") ?? -1,
-            parameterGroup: try input.required("ParameterGroupName"),
-            subnetGroup: try input.required("SubnetGroupName")
+            name: try input.requireIdentifier("ClusterName", of: "Cluster ID", max: 20),
+            slot: try input.readInteger("Slot") ?? -1,
+            parameterGroup: try input.requireString("ParameterGroupName"),
+            subnetGroup: try input.requireString("SubnetGroupName")
         )
-        self.details = (input["Details"] ?? [:]).adding(self.details)
-        try self.mergeTags(try input.list("Tags") ?? [])
-        let nodes = try input.list("Nodes") ?? []
+        self.details = (input["Details"] ?? [:]).addingMembers(self.details)
+        try self.mergeTags(try input.readList("Tags") ?? [])
+        let nodes = try input.readList("Nodes") ?? []
         self.nodes = (0..<DaxQuotas.nodesPerCluster).compactMap { position in
             nodes.first { $0["Place"]?.int == position }.map {
                 Node(position: position, zone: $0["Zone"]?.string ?? "a", createdAt: $0["Time"] ?? 0)

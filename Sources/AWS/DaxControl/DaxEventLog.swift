@@ -12,7 +12,7 @@ struct DaxEventLog: Sendable {
         self.serial += 1
         let json: JSONValue = [
             "SourceName": .string(source), "SourceType": .string(type),
-            "Message": .string(message), "Date": .seconds(time),
+            "Message": .string(message), "Date": .epochSeconds(time),
         ]
         self.events = self.events.suffix(DaxQuotas.events - 1) + [("\(self.serial)", json)]
     }
@@ -20,11 +20,11 @@ struct DaxEventLog: Sendable {
     /// Returns the events of a period, by default the last day.
     ///
     /// `Duration` counts from `StartTime` if there is one, and otherwise back from the end.
-    func describe(_ input: DaxInput, at now: WallTime) throws(ServiceFailure) -> JSONValue {
-        let (name, type) = (try input.text("SourceName"), try input.text("SourceType"))
-        let duration = try input.integer("Duration").map { 60 * Double($0) }
-        var end = try input.value("EndTime", as: "a time") { $0.real }
-        let given = try input.value("StartTime", as: "a time") { $0.real }
+    func describeEvents(_ input: DaxInput, at now: WallTime) throws(ServiceFailure) -> JSONValue {
+        let (name, type) = (try input.readString("SourceName"), try input.readString("SourceType"))
+        let duration = try input.readInteger("Duration").map { 60 * Double($0) }
+        var end = try input.readMember("EndTime", as: "a time") { $0.real }
+        let given = try input.readMember("StartTime", as: "a time") { $0.real }
         let start = given ?? (end ?? Double(now.epochSecond)) - (duration ?? 86_400)
         if let given, let duration { end = min(end ?? .infinity, given + duration) }
         let chosen = self.events.filter { _, event in
@@ -33,6 +33,6 @@ struct DaxEventLog: Sendable {
             let isOfType = type == nil || type == event["SourceType"]?.string
             return isNamed && isOfType && time >= start && time <= end ?? .infinity
         }
-        return try input.page("Events", chosen)
+        return try input.paginatedResponse("Events", chosen)
     }
 }

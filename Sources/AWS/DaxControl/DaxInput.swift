@@ -7,7 +7,7 @@ struct DaxInput: ServiceInput {
 
     init(_ json: JSONValue) { self.json = json }
 
-    func rejection(of name: String, _ violation: InputViolation) -> ServiceFailure {
+    func validationError(for name: String, _ violation: InputViolation) -> ServiceFailure {
         switch violation {
         case .absent: .invalidDaxValue("The parameter \(name) must be provided.")
         case .wrongType(let kind): .invalidDaxValue("The parameter \(name) must be \(kind).")
@@ -15,30 +15,30 @@ struct DaxInput: ServiceInput {
         }
     }
 
-    func text(_ name: String) throws(ServiceFailure) -> String? { try self.text(name, 0...1_024) }
+    func readString(_ name: String) throws(ServiceFailure) -> String? { try self.readString(name, length: 0...1_024) }
 
-    func required(_ name: String) throws(ServiceFailure) -> String {
-        try self.require(name, try self.text(name, 1...1_024))
+    func requireString(_ name: String) throws(ServiceFailure) -> String {
+        try self.require(name, try self.readString(name, length: 1...1_024))
     }
 
-    func list(_ name: String) throws(ServiceFailure) -> [JSONValue]? {
-        try self.value(name, as: "a list of at most 100") {
+    func readList(_ name: String) throws(ServiceFailure) -> [JSONValue]? {
+        try self.readMember(name, as: "a list of at most 100") {
             $0.array.flatMap { $0.count <= 100 ? $0 : nil }
         }
     }
 
-    func texts(_ name: String) throws(ServiceFailure) -> [String]? {
-        guard let list = try self.list(name) else { return nil }
+    func readStrings(_ name: String) throws(ServiceFailure) -> [String]? {
+        guard let list = try self.readList(name) else { return nil }
         let texts = list.compactMap(\.string).filter { $0.utf8.count <= 256 }
         guard texts.count == list.count else {
-            throw self.rejection(of: name, .wrongType("a list of strings of at most 256 bytes"))
+            throw self.validationError(for: name, .wrongType("a list of strings of at most 256 bytes"))
         }
         return texts
     }
 
     /// Validates the name of a new resource and lowercases it, as DAX does.
-    func identifier(_ name: String, of what: String, max: Int) throws(ServiceFailure) -> String {
-        let text = try self.require(name, try self.text(name, 1...max)).lowercased()
+    func requireIdentifier(_ name: String, of what: String, max: Int) throws(ServiceFailure) -> String {
+        let text = try self.require(name, try self.readString(name, length: 1...max)).lowercased()
         let words = text.utf8.split(separator: UInt8(ascii: "-"), omittingEmptySubsequences: false)
         let (letters, digits) = (UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(0x30)...0x39)
         guard text.utf8.first.map(letters.contains) == true, !words.contains(where: \.isEmpty),
@@ -54,16 +54,16 @@ struct DaxInput: ServiceInput {
     }
 
     /// Sorts a list by key and returns the requested page under `name`.
-    func page(_ name: String, _ all: [(key: String, json: JSONValue)]) throws(ServiceFailure)
+    func paginatedResponse(_ name: String, _ all: [(key: String, json: JSONValue)]) throws(ServiceFailure)
         -> JSONValue
     {
-        let size = try self.integer("MaxResults") ?? 100
+        let size = try self.readInteger("MaxResults") ?? 100
         guard (1...100).contains(size) else { throw .invalidDaxValue("MaxResults must be from 1 to 100.") }
-        let (sorted, token) = (all.sorted { $0.key < $1.key }, try self.text("NextToken"))
-        guard let page = ServicePage(of: sorted, after: token, size: size, key: \.key) else {
+        let (sorted, token) = (all.sorted { $0.key < $1.key }, try self.readString("NextToken"))
+        guard let page = PaginatedList(of: sorted, after: token, size: size, key: \.key) else {
             throw .invalidDaxValue("The NextToken is not valid.")
         }
-        return page.json(name) { $0.json }
+        return page.renderResponse(name) { $0.json }
     }
 }
 

@@ -5,11 +5,11 @@ import Primitives
 /// The operations on clusters, their nodes and their tags.
 extension DaxService {
     mutating func createCluster(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
-        let name = try input.identifier("ClusterName", of: "Cluster ID", max: 20)
+        let name = try input.requireIdentifier("ClusterName", of: "Cluster ID", max: 20)
         var cluster = DaxClusterRecord(name: name, slot: self.hostState.freeSlot ?? 0, isNew: true)
         try Self.setImmutableDetails(input, into: &cluster)
         try cluster.mergeDetails(input)
-        try cluster.mergeTags(try input.list("Tags") ?? [])
+        try cluster.mergeTags(try input.readList("Tags") ?? [])
         guard !self.clusters.contains(where: { $0.name == name }) else {
             throw ServiceFailure("ClusterAlreadyExistsFault", "Cluster \(name) already exists.")
         }
@@ -17,7 +17,7 @@ extension DaxService {
             throw .invalidDaxValue("The name \(name) is kept for the topology's cluster; choose another.")
         }
         try self.assignParameterGroup(input, into: &cluster)
-        if let group = try input.text("SubnetGroupName") {
+        if let group = try input.readString("SubnetGroupName") {
             cluster.subnetGroup = self.subnetGroups[try self.subnetGroupIndex(group)].name
         }
         guard self.desiredClusters.count + self.hostState.otherRegionClusters.count < DaxQuotas.clusters else {
@@ -27,9 +27,9 @@ extension DaxService {
                     + "one."
             )
         }
-        let count = try input.require("ReplicationFactor", try input.integer("ReplicationFactor"))
+        let count = try input.require("ReplicationFactor", try input.readInteger("ReplicationFactor"))
         guard count >= 1 else { throw .invalidDaxValue("ReplicationFactor must be at least 1.") }
-        try self.grow(&cluster, to: count, input)
+        try self.addNodes(to: &cluster, total: count, input: input)
         guard self.hostState.freeSlot != nil else {
             throw ServiceFailure(
                 "InsufficientClusterCapacityFault",
@@ -39,29 +39,29 @@ extension DaxService {
         }
         self.clusters.append(cluster)
         self.logEvent("Cluster created with \(count) node(s)", source: name)
-        return self.output(cluster)
+        return self.clusterResponse(cluster)
     }
 
     /// Applies the settings that only CreateCluster accepts.
     private static func setImmutableDetails(_ input: DaxInput, into cluster: inout DaxClusterRecord)
         throws(ServiceFailure)
     {
-        let (type, role) = (try input.required("NodeType"), try input.required("IamRoleArn"))
+        let (type, role) = (try input.requireString("NodeType"), try input.requireString("IamRoleArn"))
         guard type.hasPrefix("dax.") else { throw .invalidDaxValue("The node type \(type) is not valid.") }
         guard role.hasPrefix("arn:") else { throw .invalidDaxValue("ARNs must start with 'arn:': \(role)") }
-        guard try input.text("ClusterEndpointEncryptionType") ?? "NONE" == "NONE" else {
+        guard try input.readString("ClusterEndpointEncryptionType") ?? "NONE" == "NONE" else {
             throw .invalidDaxValue(
                 "Atoll's DAX has no TLS: leave ClusterEndpointEncryptionType out, or set it to "
                     + "NONE, and connect to dax:// in place of daxs://."
             )
         }
-        guard try input.text("NetworkType") ?? "ipv4" == "ipv4" else {
+        guard try input.readString("NetworkType") ?? "ipv4" == "ipv4" else {
             throw .invalidDaxValue("Atoll's DAX listens on 127.0.0.1 only: NetworkType must be ipv4.")
         }
         cluster.details["NodeType"] = .string(type)
         cluster.details["IamRoleArn"] = .string(role)
         let kind = "a structure with the boolean Enabled"
-        if try input.value("SSESpecification", as: kind, { $0["Enabled"]?.bool }) == true {
+        if try input.readMember("SSESpecification", as: kind, { $0["Enabled"]?.bool }) == true {
             cluster.details["SSEDescription"] = ["Status": "ENABLED"]
         }
     }
@@ -69,7 +69,7 @@ extension DaxService {
     private func assignParameterGroup(_ input: DaxInput, into cluster: inout DaxClusterRecord)
         throws(ServiceFailure)
     {
-        guard let name = try input.text("ParameterGroupName") else { return }
+        guard let name = try input.readString("ParameterGroupName") else { return }
         let group = self.parameterGroups[try self.parameterGroupIndex(name)]
         guard group.name != ParameterGroup.declaredName else {
             throw .invalidGroupState("\(group.name) is reserved for the topology's cluster.")
@@ -78,7 +78,7 @@ extension DaxService {
     }
 
     /// Adds nodes at the lowest free positions.
-    private func grow(_ cluster: inout DaxClusterRecord, to count: Int, _ input: DaxInput)
+    private func addNodes(to cluster: inout DaxClusterRecord, total count: Int, input: DaxInput)
         throws(ServiceFailure)
     {
         guard count <= DaxQuotas.nodesPerCluster else {
@@ -93,7 +93,7 @@ extension DaxService {
                 "Atoll starts at most \(DaxQuotas.nodes) nodes in all regions; \(running) run."
             )
         }
-        let zones = try self.zones(input)
+        let zones = try self.parseZones(input)
         guard zones.isEmpty || zones.count == added else {
             throw .invalidDaxCombination("AvailabilityZones must name one zone for each new node.")
         }
@@ -103,7 +103,7 @@ extension DaxService {
             let usual = self.hostState.zones
             let zone = zones.isEmpty ? usual[position % usual.count] : zones[index]
             cluster.nodes.append(
-                .init(position: position, zone: zone, createdAt: .seconds(self.now), pendingTask: .creating)
+                .init(position: position, zone: zone, createdAt: .epochSeconds(self.now), pendingTask: .creating)
             )
         }
         cluster.nodes.sort { $0.position < $1.position }
@@ -111,9 +111,9 @@ extension DaxService {
 
     /// Returns the requested zone letters; any letter is accepted, because clients expect AWS's
     /// zones.
-    private func zones(_ input: DaxInput) throws(ServiceFailure) -> [String] {
+    private func parseZones(_ input: DaxInput) throws(ServiceFailure) -> [String] {
         var zones: [String] = []
-        for name in try input.texts("AvailabilityZones") ?? [] {
+        for name in try input.readStrings("AvailabilityZones") ?? [] {
             let zone = name.dropFirst(self.region.count)
             guard name.hasPrefix(self.region), (1...8).contains(zone.count),
                 zone.allSatisfy({ $0.isASCII && $0.isLowercase })
@@ -124,13 +124,13 @@ extension DaxService {
     }
 
     func describeClusters(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
-        let names = try input.texts("ClusterNames") ?? []
+        let names = try input.readStrings("ClusterNames") ?? []
         let positions = try names.map(self.clusterIndex)
         let chosen = self.clusters.indices.filter { names.isEmpty || positions.contains($0) }
             .map { self.clusters[$0] }
-        return try input.page(
+        return try input.paginatedResponse(
             "Clusters",
-            chosen.map { ($0.name, $0.json(in: self.region, self.hostState)) }
+            chosen.map { ($0.name, $0.toJSON(in: self.region, self.hostState)) }
         )
     }
 
@@ -148,15 +148,15 @@ extension DaxService {
             guard count > cluster.nodes.count else {
                 throw .invalidDaxValue("NewReplicationFactor must be more than \(cluster.nodes.count).")
             }
-            try service.grow(&cluster, to: count, input)
+            try service.addNodes(to: &cluster, total: count, input: input)
             return "Replication factor increased to \(count)"
         }
     }
 
     /// Removes the named nodes, or else the last ones; all must be in the given zones, if any.
     mutating func decreaseReplicationFactor(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
-        let (count, zones) = (try Self.newReplicationFactor(input), try self.zones(input))
-        let ids = try input.texts("NodeIdsToRemove") ?? []
+        let (count, zones) = (try Self.newReplicationFactor(input), try self.parseZones(input))
+        let ids = try input.readStrings("NodeIdsToRemove") ?? []
         var removed: [JSONValue] = []
         var output = try self.modifyCluster(input) { _, cluster throws(ServiceFailure) in
             let surplus = cluster.nodes.count - count
@@ -182,13 +182,13 @@ extension DaxService {
     }
 
     private static func newReplicationFactor(_ input: DaxInput) throws(ServiceFailure) -> Int {
-        try input.require("NewReplicationFactor", try input.integer("NewReplicationFactor"))
+        try input.require("NewReplicationFactor", try input.readInteger("NewReplicationFactor"))
     }
 
-    mutating func reboot(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
-        let index = try self.clusterIndex(try input.required("ClusterName"))
+    mutating func rebootNode(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
+        let index = try self.clusterIndex(try input.requireString("ClusterName"))
         var cluster = self.clusters[index]
-        let id = try input.required("NodeId")
+        let id = try input.requireString("NodeId")
         let position = try cluster.position(ofNode: id)
         try Self.checkIsAvailable(cluster)
         for node in cluster.nodes.indices where cluster.nodes[node].position == position {
@@ -197,15 +197,15 @@ extension DaxService {
         self.clusters[index] = cluster
         self.reboots.append((cluster.name, position))
         self.logEvent("Node \(id) rebooted", source: cluster.name)
-        return self.output(cluster)
+        return self.clusterResponse(cluster)
     }
 
     /// Deletes a cluster in any state, even if its nodes cannot start.
     mutating func deleteCluster(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
-        let cluster = self.clusters.remove(at: try self.clusterIndex(try input.required("ClusterName")))
-        try Self.checkNotDeclared(cluster)
+        let cluster = self.clusters.remove(at: try self.clusterIndex(try input.requireString("ClusterName")))
+        try Self.checkNotFromTopology(cluster)
         self.logEvent("Cluster deleted", source: cluster.name)
-        var output = self.output(cluster)
+        var output = self.clusterResponse(cluster)
         output["Cluster"]?["Status"] = "deleting"
         return output
     }
@@ -213,7 +213,7 @@ extension DaxService {
     mutating func performTagOperation(_ operation: DaxOperation, _ input: DaxInput) throws(ServiceFailure)
         -> JSONValue
     {
-        let arn = try input.required("ResourceName")
+        let arn = try input.requireString("ResourceName")
         let parts = arn.split(separator: ":", omittingEmptySubsequences: false)
         guard parts.count == 6, parts[2] == "dax", parts[5].hasPrefix("cache/") else {
             throw ServiceFailure("InvalidARNFault", "\(arn) is not the ARN of a cluster.")
@@ -221,19 +221,19 @@ extension DaxService {
         guard parts[3] == self.region else { throw .clusterNotFound(arn) }
         let index = try self.clusterIndex(String(parts[5].dropFirst("cache/".count)))
         guard operation != .listTags else {
-            let tags = JSONValue.tags(self.clusters[index].tags).array ?? []
-            return try input.page("Tags", tags.map { ($0["Key"]?.string ?? "", $0) })
+            let tags = JSONValue.tagList(self.clusters[index].tags).array ?? []
+            return try input.paginatedResponse("Tags", tags.map { ($0["Key"]?.string ?? "", $0) })
         }
-        try Self.checkNotDeclared(self.clusters[index])
+        try Self.checkNotFromTopology(self.clusters[index])
         if operation == .tagResource {
-            try self.clusters[index].mergeTags(try input.require("Tags", try input.list("Tags")))
+            try self.clusters[index].mergeTags(try input.require("Tags", try input.readList("Tags")))
         } else {
-            for key in try input.require("TagKeys", try input.texts("TagKeys"))
+            for key in try input.require("TagKeys", try input.readStrings("TagKeys"))
             where self.clusters[index].tags.removeValue(forKey: key) == nil {
                 throw ServiceFailure("TagNotFoundFault", "Tag \(key) not found.")
             }
         }
-        return ["Tags": .tags(self.clusters[index].tags)]
+        return ["Tags": .tagList(self.clusters[index].tags)]
     }
 
     // MARK: Lookup
@@ -250,17 +250,17 @@ extension DaxService {
         _ input: DaxInput,
         _ body: (DaxService, inout DaxClusterRecord) throws(ServiceFailure) -> String
     ) throws(ServiceFailure) -> JSONValue {
-        let index = try self.clusterIndex(try input.required("ClusterName"))
+        let index = try self.clusterIndex(try input.requireString("ClusterName"))
         var cluster = self.clusters[index]
-        try Self.checkNotDeclared(cluster)
+        try Self.checkNotFromTopology(cluster)
         try Self.checkIsAvailable(cluster)
         let event = try body(self, &cluster)
         self.clusters[index] = cluster
         self.logEvent(event, source: cluster.name)
-        return self.output(cluster)
+        return self.clusterResponse(cluster)
     }
 
-    private static func checkNotDeclared(_ cluster: DaxClusterRecord) throws(ServiceFailure) {
+    private static func checkNotFromTopology(_ cluster: DaxClusterRecord) throws(ServiceFailure) {
         guard cluster.isDeclared else { return }
         throw ServiceFailure(
             "InvalidClusterStateFault",
@@ -275,8 +275,8 @@ extension DaxService {
         throw ServiceFailure("InvalidClusterStateFault", message)
     }
 
-    private func output(_ cluster: DaxClusterRecord) -> JSONValue {
-        ["Cluster": cluster.json(in: self.region, self.hostState)]
+    private func clusterResponse(_ cluster: DaxClusterRecord) -> JSONValue {
+        ["Cluster": cluster.toJSON(in: self.region, self.hostState)]
     }
 }
 

@@ -20,15 +20,15 @@ public struct DaxService: Sendable {
     /// Restores saved state, skipping unreadable entries.
     public init(region: String, saved: JSONValue = [:]) {
         self.region = region
-        func list(_ name: String, max: Int = DaxQuotas.groups) -> [DaxInput] {
+        func savedEntries(_ name: String, max: Int = DaxQuotas.groups) -> [DaxInput] {
             (saved[name]?.array ?? []).prefix(max).map { DaxInput($0) }
         }
-        for input in list("parameterGroups") {
+        for input in savedEntries("parameterGroups") {
             _ = try? self.createParameterGroup(input)
             _ = try? self.updateParameterGroup(input)
         }
-        for input in list("subnetGroups") { _ = try? self.createSubnetGroup(input) }
-        for input in list("clusters", max: DaxQuotas.clusters) {
+        for input in savedEntries("subnetGroups") { _ = try? self.createSubnetGroup(input) }
+        for input in savedEntries("clusters", max: DaxQuotas.clusters) {
             guard let cluster = try? DaxClusterRecord(saved: input),
                 !self.clusters.contains(where: { $0.name == cluster.name })
             else { continue }
@@ -73,7 +73,7 @@ public struct DaxService: Sendable {
         at now: WallTime
     ) throws(ServiceFailure) -> JSONValue {
         (self.hostState, self.now) = (hostState, now)
-        self.syncDeclaredCluster(hostState.declared)
+        self.syncTopologyCluster(hostState.declared)
         self.completePendingTasks()
         guard let known = DaxOperation(rawValue: operation) else {
             throw ServiceFailure(
@@ -82,12 +82,12 @@ public struct DaxService: Sendable {
             )
         }
         var next = self
-        let output = try next.perform(known, DaxInput(json))
+        let output = try next.performOperation(known, DaxInput(json))
         self = next
         return output
     }
 
-    private mutating func perform(_ operation: DaxOperation, _ input: DaxInput)
+    private mutating func performOperation(_ operation: DaxOperation, _ input: DaxInput)
         throws(ServiceFailure)
         -> JSONValue
     {
@@ -98,7 +98,7 @@ public struct DaxService: Sendable {
         case .deleteCluster: try self.deleteCluster(input)
         case .increaseReplicationFactor: try self.increaseReplicationFactor(input)
         case .decreaseReplicationFactor: try self.decreaseReplicationFactor(input)
-        case .rebootNode: try self.reboot(input)
+        case .rebootNode: try self.rebootNode(input)
         case .listTags, .tagResource, .untagResource: try self.performTagOperation(operation, input)
         case .createParameterGroup: try self.createParameterGroup(input)
         case .updateParameterGroup: try self.updateParameterGroup(input)
@@ -106,17 +106,17 @@ public struct DaxService: Sendable {
         case .describeParameterGroups: try self.describeParameterGroups(input)
         case .describeParameters: try self.describeParameters(input)
         case .describeDefaultParameters:
-            try input.page("Parameters", ParameterGroup.standard.parameters)
+            try input.paginatedResponse("Parameters", ParameterGroup.standard.parameters)
         case .createSubnetGroup: try self.createSubnetGroup(input)
         case .updateSubnetGroup: try self.updateSubnetGroup(input)
         case .deleteSubnetGroup: try self.deleteSubnetGroup(input)
         case .describeSubnetGroups: try self.describeSubnetGroups(input)
-        case .describeEvents: try self.events.describe(input, at: self.now)
+        case .describeEvents: try self.events.describeEvents(input, at: self.now)
         }
     }
 
     /// Mirrors the topology's cluster and its parameters as ordinary records.
-    private mutating func syncDeclaredCluster(_ spec: DaxClusterSpec?) {
+    private mutating func syncTopologyCluster(_ spec: DaxClusterSpec?) {
         let former = self.clusters.first(where: \.isDeclared)?.nodes ?? []
         self.clusters.removeAll(where: \.isDeclared)
         self.parameterGroups.removeAll { $0.name == ParameterGroup.declaredName }
@@ -127,7 +127,7 @@ public struct DaxService: Sendable {
         cluster.details["NodeType"] = "dax.local"
         cluster.nodes = spec.nodes.map { node in
             former.first { $0.position == node.position && $0.zone == node.zone }
-                ?? .init(position: node.position, zone: node.zone, createdAt: .seconds(self.now))
+                ?? .init(position: node.position, zone: node.zone, createdAt: .epochSeconds(self.now))
         }
         self.parameterGroups.append(group)
         self.clusters.append(cluster)

@@ -34,7 +34,7 @@ struct ParameterGroup: Sendable {
         let values = self.parameters.map { name, json -> JSONValue in
             ["ParameterName": .string(name), "ParameterValue": json["ParameterValue"] ?? .null]
         }
-        return self.json.adding(["ParameterNameValues": .array(values)])
+        return self.json.addingMembers(["ParameterNameValues": .array(values)])
     }
 
     var parameters: [(key: String, json: JSONValue)] {
@@ -71,8 +71,8 @@ extension ParameterGroup {
 extension DaxService {
     mutating func createParameterGroup(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
         let group = ParameterGroup(
-            name: try input.identifier("ParameterGroupName", of: "Parameter group", max: 255),
-            description: try input.text("Description") ?? ""
+            name: try input.requireIdentifier("ParameterGroupName", of: "Parameter group", max: 255),
+            description: try input.readString("Description") ?? ""
         )
         guard !self.parameterGroups.contains(where: { $0.name == group.name }) else {
             let message = "Parameter group \(group.name) already exists."
@@ -88,12 +88,12 @@ extension DaxService {
     }
 
     mutating func updateParameterGroup(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
-        let index = try self.unusedParameterGroup(input)
+        let index = try self.unusedParameterGroupIndex(input)
         var group = self.parameterGroups[index]
-        let pairs = try input.require("ParameterNameValues", try input.list("ParameterNameValues"))
+        let pairs = try input.require("ParameterNameValues", try input.readList("ParameterNameValues"))
         for pair in pairs.map({ DaxInput($0) }) {
-            let name = try pair.required("ParameterName")
-            guard let value = UInt64(try pair.required("ParameterValue")) else {
+            let name = try pair.requireString("ParameterName")
+            guard let value = UInt64(try pair.requireString("ParameterValue")) else {
                 throw .invalidDaxValue("The value of \(name) must be a whole number of milliseconds.")
             }
             switch name {
@@ -112,23 +112,23 @@ extension DaxService {
     }
 
     mutating func deleteParameterGroup(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
-        let name = self.parameterGroups.remove(at: try self.unusedParameterGroup(input)).name
+        let name = self.parameterGroups.remove(at: try self.unusedParameterGroupIndex(input)).name
         self.logEvent("Parameter group deleted", source: name, type: "PARAMETER_GROUP")
         return ["DeletionMessage": .string("Parameter group \(name) has been deleted.")]
     }
 
     func describeParameterGroups(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
-        let indices = try (try input.texts("ParameterGroupNames") ?? []).map(self.parameterGroupIndex)
+        let indices = try (try input.readStrings("ParameterGroupNames") ?? []).map(self.parameterGroupIndex)
         let chosen = self.parameterGroups.enumerated().filter {
             indices.isEmpty || indices.contains($0.offset)
         }
-        return try input.page("ParameterGroups", chosen.map { ($1.name, $1.json) })
+        return try input.paginatedResponse("ParameterGroups", chosen.map { ($1.name, $1.json) })
     }
 
     func describeParameters(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
-        let index = try self.parameterGroupIndex(try input.required("ParameterGroupName"))
-        let matchesSource = try input.text("Source") ?? "user" == "user"
-        return try input.page("Parameters", matchesSource ? self.parameterGroups[index].parameters : [])
+        let index = try self.parameterGroupIndex(try input.requireString("ParameterGroupName"))
+        let matchesSource = try input.readString("Source") ?? "user" == "user"
+        return try input.paginatedResponse("Parameters", matchesSource ? self.parameterGroups[index].parameters : [])
     }
 
     func parameterGroupIndex(_ name: String) throws(ServiceFailure) -> Int {
@@ -138,8 +138,8 @@ extension DaxService {
     }
 
     /// Returns the index of a modifiable group; as in DAX, a group in use cannot be changed.
-    private func unusedParameterGroup(_ input: DaxInput) throws(ServiceFailure) -> Int {
-        let index = try self.parameterGroupIndex(try input.required("ParameterGroupName"))
+    private func unusedParameterGroupIndex(_ input: DaxInput) throws(ServiceFailure) -> Int {
+        let index = try self.parameterGroupIndex(try input.requireString("ParameterGroupName"))
         let group = self.parameterGroups[index]
         guard !group.isBuiltIn else {
             throw .invalidDaxValue("Parameter group \(group.name) cannot be changed; create one of your own.")

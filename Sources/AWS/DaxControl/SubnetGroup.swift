@@ -9,9 +9,9 @@ struct SubnetGroup: Sendable {
 
     static let standard = SubnetGroup(name: "default", description: "Default subnet group")
 
-    mutating func merge(_ input: DaxInput) throws(ServiceFailure) {
-        self.description = try input.text("Description") ?? self.description
-        self.subnets = try input.texts("SubnetIds") ?? self.subnets
+    mutating func applyUpdate(_ input: DaxInput) throws(ServiceFailure) {
+        self.description = try input.readString("Description") ?? self.description
+        self.subnets = try input.readStrings("SubnetIds") ?? self.subnets
         guard !self.subnets.isEmpty else { throw .invalidDaxValue("SubnetIds must name a subnet.") }
         guard self.subnets.count > DaxQuotas.subnets else { return }
         let message = "A subnet group can have at most \(DaxQuotas.subnets) subnets."
@@ -26,7 +26,7 @@ struct SubnetGroup: Sendable {
         ]
     }
 
-    func json(in region: String, zones: [String]) -> JSONValue {
+    func toJSON(in region: String, zones: [String]) -> JSONValue {
         let subnets = self.subnets.enumerated().map { index, id -> JSONValue in
             [
                 "SubnetIdentifier": .string(id),
@@ -43,9 +43,9 @@ struct SubnetGroup: Sendable {
 /// The operations on subnet groups.
 extension DaxService {
     mutating func createSubnetGroup(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
-        let name = try input.identifier("SubnetGroupName", of: "Subnet group", max: 255)
+        let name = try input.requireIdentifier("SubnetGroupName", of: "Subnet group", max: 255)
         var group = SubnetGroup(name: name)
-        try group.merge(input)
+        try group.applyUpdate(input)
         guard !self.subnetGroups.contains(where: { $0.name == name }) else {
             let message = "Subnet group \(name) already exists."
             throw ServiceFailure("SubnetGroupAlreadyExistsFault", message)
@@ -56,14 +56,14 @@ extension DaxService {
         }
         self.subnetGroups.append(group)
         self.logEvent("Subnet group created", source: name, type: "SUBNET_GROUP")
-        return ["SubnetGroup": self.json(group)]
+        return ["SubnetGroup": self.subnetGroupJSON(group)]
     }
 
     mutating func updateSubnetGroup(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
         let index = try self.customSubnetGroupIndex(input)
-        try self.subnetGroups[index].merge(input)
+        try self.subnetGroups[index].applyUpdate(input)
         self.logEvent("Subnet group updated", source: self.subnetGroups[index].name, type: "SUBNET_GROUP")
-        return ["SubnetGroup": self.json(self.subnetGroups[index])]
+        return ["SubnetGroup": self.subnetGroupJSON(self.subnetGroups[index])]
     }
 
     mutating func deleteSubnetGroup(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
@@ -77,11 +77,11 @@ extension DaxService {
     }
 
     func describeSubnetGroups(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
-        let indices = try (try input.texts("SubnetGroupNames") ?? []).map(self.subnetGroupIndex)
+        let indices = try (try input.readStrings("SubnetGroupNames") ?? []).map(self.subnetGroupIndex)
         let chosen = self.subnetGroups.enumerated().filter {
             indices.isEmpty || indices.contains($0.offset)
         }
-        return try input.page("SubnetGroups", chosen.map { ($1.name, self.json($1)) })
+        return try input.paginatedResponse("SubnetGroups", chosen.map { ($1.name, self.subnetGroupJSON($1)) })
     }
 
     func subnetGroupIndex(_ name: String) throws(ServiceFailure) -> Int {
@@ -91,12 +91,12 @@ extension DaxService {
     }
 
     private func customSubnetGroupIndex(_ input: DaxInput) throws(ServiceFailure) -> Int {
-        let index = try self.subnetGroupIndex(try input.required("SubnetGroupName"))
+        let index = try self.subnetGroupIndex(try input.requireString("SubnetGroupName"))
         guard index > 0 else { throw .invalidDaxValue("The default subnet group cannot be changed.") }
         return index
     }
 
-    private func json(_ group: SubnetGroup) -> JSONValue {
-        group.json(in: self.region, zones: self.hostState.zones)
+    private func subnetGroupJSON(_ group: SubnetGroup) -> JSONValue {
+        group.toJSON(in: self.region, zones: self.hostState.zones)
     }
 }

@@ -13,7 +13,7 @@ public struct CacheMessage: Equatable, Sendable {
     }
 
     /// A node's position in a primary's stream of changes.
-    struct Position: Equatable {
+    struct ReplicationPosition: Equatable {
         var term: UInt64 = 0
         var primary: Int?
         var sequence: UInt64 = 0
@@ -25,7 +25,7 @@ public struct CacheMessage: Equatable, Sendable {
     /// The number of changes that a sending primary has previously sent in its term.
     public var sequence: UInt64
     /// A new primary's position at takeover, included until it has sent a change.
-    var origin: Position?
+    var origin: ReplicationPosition?
     public var change: Change?
 }
 
@@ -33,41 +33,41 @@ public struct CacheMessage: Equatable, Sendable {
 extension CacheMessage {
     public var encoded: [UInt8] {
         var writer = ByteWriter(reserving: 256)
-        writer.position(Position(term: self.term, primary: self.primary, sequence: self.sequence))
-        writer.optional(self.origin) { $0.position($1) }
+        writer.writeReplicationPosition(ReplicationPosition(term: self.term, primary: self.primary, sequence: self.sequence))
+        writer.writeOptional(self.origin) { $0.writeReplicationPosition($1) }
         switch self.change {
-        case nil: writer.u8(0)
+        case nil: writer.writeU8(0)
         case .store(let key, let entry):
-            writer.u8(1)
-            writer.key(key)
-            writer.entry(entry)
+            writer.writeU8(1)
+            writer.writeCacheKey(key)
+            writer.writeCacheEntry(entry)
         case .drop(let keys):
-            writer.u8(2)
-            writer.list(keys) { $0.key($1) }
+            writer.writeU8(2)
+            writer.writeList(keys) { $0.writeCacheKey($1) }
         case .flush(let table):
-            writer.u8(3)
-            writer.optional(table) { $0.string($1) }
+            writer.writeU8(3)
+            writer.writeOptional(table) { $0.writeString($1) }
         }
         return writer.bytes
     }
 
     public init(decoding bytes: [UInt8], in range: Range<Int>) throws(DecodingError) {
         var reader = ByteReader(bytes, in: range)
-        let position = try reader.position()
+        let position = try reader.readReplicationPosition()
         self.term = position.term
         self.primary = position.primary
         self.sequence = position.sequence
-        self.origin = try reader.bool() ? try reader.position() : nil
-        switch try reader.u8() {
+        self.origin = try reader.readBool() ? try reader.readReplicationPosition() : nil
+        switch try reader.readU8() {
         case 0: self.change = nil
         case 1:
-            let key = try reader.key()
-            self.change = .store(key, try reader.entry(of: key))
+            let key = try reader.readCacheKey()
+            self.change = .store(key, try reader.readCacheEntry(of: key))
         case 2:
             self.change = .drop(
-                try reader.list { (reader) throws(DecodingError) in try reader.key() }
+                try reader.readList { (reader) throws(DecodingError) in try reader.readCacheKey() }
             )
-        case 3: self.change = .flush(try reader.bool() ? try reader.string() : nil)
+        case 3: self.change = .flush(try reader.readBool() ? try reader.readString() : nil)
         default: throw DecodingError(offset: reader.offset)
         }
         guard reader.isAtEnd else { throw DecodingError(offset: reader.offset) }
@@ -75,94 +75,94 @@ extension CacheMessage {
 }
 
 extension ByteWriter {
-    fileprivate mutating func position(_ position: CacheMessage.Position) {
-        self.varint(position.term)
-        self.optional(position.primary) { $0.varint(UInt64($1)) }
-        self.varint(position.sequence)
+    fileprivate mutating func writeReplicationPosition(_ position: CacheMessage.ReplicationPosition) {
+        self.writeVarint(position.term)
+        self.writeOptional(position.primary) { $0.writeVarint(UInt64($1)) }
+        self.writeVarint(position.sequence)
     }
 
-    fileprivate mutating func key(_ key: CacheKey) {
-        self.string(key.table)
-        self.bool(key.isPage)
-        self.block(key.bytes)
+    fileprivate mutating func writeCacheKey(_ key: CacheKey) {
+        self.writeString(key.table)
+        self.writeBool(key.isPage)
+        self.writeSizedBytes(key.bytes)
     }
 
-    fileprivate mutating func entry(_ entry: CacheEntry) {
-        self.varint(entry.createdAt.nanoseconds)
-        self.optional(entry.version) { writer, version in
-            writer.optional(version.timestamp) {
-                $0.u64($1.time)
-                $0.u8($1.region.rank)
+    fileprivate mutating func writeCacheEntry(_ entry: CacheEntry) {
+        self.writeVarint(entry.createdAt.nanoseconds)
+        self.writeOptional(entry.version) { writer, version in
+            writer.writeOptional(version.timestamp) {
+                $0.writeU64($1.time)
+                $0.writeU8($1.region.rank)
             }
-            writer.optional(version.write) { $0.block($1) }
+            writer.writeOptional(version.write) { $0.writeSizedBytes($1) }
         }
         switch entry.content {
-        case .item(let item): self.optional(item) { $0.block($1.bytes) }
+        case .item(let item): self.writeOptional(item) { $0.writeSizedBytes($1.bytes) }
         case .page(let page):
-            self.optional(page.items) { $0.list($1) { $0.block($1.bytes) } }
+            self.writeOptional(page.items) { $0.writeList($1) { $0.writeSizedBytes($1.bytes) } }
             for number in [page.count, page.scannedCount, entry.halfUnits] {
-                self.varint(UInt64(number))
+                self.writeVarint(UInt64(number))
             }
-            self.optional(page.lastEvaluatedKey) { $0.block($1.bytes) }
+            self.writeOptional(page.lastEvaluatedKey) { $0.writeSizedBytes($1.bytes) }
         }
     }
 }
 
 extension ByteReader {
     /// Reads a varint that is small enough for later additions not to overflow.
-    fileprivate mutating func boundedVarint(below bound: UInt64 = 1 << 62) throws(DecodingError) -> UInt64 {
-        let number = try self.varint()
+    fileprivate mutating func readBoundedVarint(below bound: UInt64 = 1 << 62) throws(DecodingError) -> UInt64 {
+        let number = try self.readVarint()
         guard number < bound else { throw DecodingError(offset: self.offset) }
         return number
     }
 
-    fileprivate mutating func position() throws(DecodingError) -> CacheMessage.Position {
-        CacheMessage.Position(
-            term: try self.boundedVarint(),
-            primary: try self.optionalVarint().map { Int(clamping: $0) },
-            sequence: try self.boundedVarint()
+    fileprivate mutating func readReplicationPosition() throws(DecodingError) -> CacheMessage.ReplicationPosition {
+        CacheMessage.ReplicationPosition(
+            term: try self.readBoundedVarint(),
+            primary: try self.readOptionalVarint().map { Int(clamping: $0) },
+            sequence: try self.readBoundedVarint()
         )
     }
 
-    fileprivate mutating func key() throws(DecodingError) -> CacheKey {
-        let table = try self.string()
-        guard try self.bool() else { return CacheKey(table, key: try self.item()) }
-        return CacheKey(table, isPage: true, try self.block())
+    fileprivate mutating func readCacheKey() throws(DecodingError) -> CacheKey {
+        let table = try self.readString()
+        guard try self.readBool() else { return CacheKey(table, key: try self.readCachedItem()) }
+        return CacheKey(table, isPage: true, try self.readSizedBytes())
     }
 
-    fileprivate mutating func entry(of key: CacheKey) throws(DecodingError) -> CacheEntry {
-        let createdAt = Instant(nanoseconds: try self.boundedVarint())
+    fileprivate mutating func readCacheEntry(of key: CacheKey) throws(DecodingError) -> CacheEntry {
+        let createdAt = Instant(nanoseconds: try self.readBoundedVarint())
         var version: ItemVersionInfo?
-        if try self.bool() {
+        if try self.readBool() {
             let timestamp =
-                try self.bool() ? HybridTimestamp(time: try self.u64(), region: RegionID(try self.u8())) : nil
-            version = ItemVersionInfo(timestamp: timestamp, write: try self.optionalBlock())
+                try self.readBool() ? HybridTimestamp(time: try self.readU64(), region: RegionID(try self.readU8())) : nil
+            version = ItemVersionInfo(timestamp: timestamp, write: try self.readOptionalBytes())
         }
         guard key.isPage else {
             return CacheEntry(
-                .item(try self.bool() ? try self.item() : nil),
+                .item(try self.readBool() ? try self.readCachedItem() : nil),
                 version: version,
                 createdAt: createdAt
             )
         }
         let items =
-            try self.bool()
-            ? try self.list { (reader) throws(DecodingError) in try reader.item() } : nil
+            try self.readBool()
+            ? try self.readList { (reader) throws(DecodingError) in try reader.readCachedItem() } : nil
         var page = PageResponse(
             items: items,
-            count: try self.metric(),
-            scannedCount: try self.metric()
+            count: try self.readCounter(),
+            scannedCount: try self.readCounter()
         )
-        page.consumed = ConsumedCapacity(table: key.table, halfUnits: try self.metric())
-        page.lastEvaluatedKey = try self.bool() ? try self.item() : nil
+        page.consumed = ConsumedCapacity(table: key.table, halfUnits: try self.readCounter())
+        page.lastEvaluatedKey = try self.readBool() ? try self.readCachedItem() : nil
         return CacheEntry(.page(page), createdAt: createdAt)
     }
 
-    private mutating func metric() throws(DecodingError) -> Int {
-        Int(try self.boundedVarint(below: 1 << 31))
+    private mutating func readCounter() throws(DecodingError) -> Int {
+        Int(try self.readBoundedVarint(below: 1 << 31))
     }
 
-    private mutating func item() throws(DecodingError) -> Item {
-        try Item(validating: self.block())
+    private mutating func readCachedItem() throws(DecodingError) -> Item {
+        try Item(validating: self.readSizedBytes())
     }
 }

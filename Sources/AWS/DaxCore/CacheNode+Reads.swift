@@ -4,7 +4,7 @@ import Primitives
 
 /// Eventually consistent reads, served from the cache or fetched from the database into it.
 extension CacheNode {
-    mutating func read(_ get: GetItemRequest, _ call: ClientCall, into effects: inout [CacheEffect]) {
+    mutating func handleGetItem(_ get: GetItemRequest, _ call: ClientCall, into effects: inout [CacheEffect]) {
         guard !get.consistentRead || self.bug == .cacheAnswersStrongReads,
             let projection = CacheProjection(
                 get.projection,
@@ -12,9 +12,9 @@ extension CacheNode {
                 get.bindings,
                 key: get.key
             )
-        else { return self.passThrough(call, [get.table], into: &effects) }
+        else { return self.passThrough(call, tables: [get.table], into: &effects) }
         let key = CacheKey(get.table, key: get.key)
-        if let entry = self.lookUp(key, call, into: &effects) {
+        if let entry = self.lookUpEntry(key, for: call, into: &effects) {
             let response = GetItemResponse(
                 item: entry.item.map(projection.apply),
                 consumed: .forCacheHit(table: get.table, requested: get.returnConsumedCapacity)
@@ -26,13 +26,13 @@ extension CacheNode {
         var unprojected = GetItemRequest(table: get.table, key: get.key)
         unprojected.returnConsumedCapacity = get.returnConsumedCapacity
         unprojected.reportsVersions = true
-        self.fetchMisses([key], .getItem(unprojected), .item(projection), call, into: &effects)
+        self.fetchMisses([key], operation: .getItem(unprojected), purpose: .item(projection), call: call, into: &effects)
     }
 
     mutating func completeItemRead(
         _ projection: CacheProjection,
-        _ completion: Completion,
-        _ reply: inout CacheReply,
+        completion: CompletedRequest,
+        reply: inout CacheReply,
         into effects: inout [CacheEffect]
     ) {
         guard case .getItem(var response) = reply.response else { return }
@@ -46,17 +46,17 @@ extension CacheNode {
 
     // MARK: Batches
 
-    mutating func read(
+    mutating func handleBatchGet(
         _ request: BatchGetItemRequest,
         _ call: ClientCall,
         into effects: inout [CacheEffect]
     ) {
         guard let batch = CachedBatchRead(request, self.store, now: call.now) else {
-            return self.passThrough(call, request.tables.map(\.table), into: &effects)
+            return self.passThrough(call, tables: request.tables.map(\.table), into: &effects)
         }
         // A request that is forwarded to the primary is counted there.
         if batch.databaseRequest == nil || self.forwardingTarget(for: call) == nil {
-            for key in batch.hits { _ = self.lookUp(key, call, into: &effects) }
+            for key in batch.hits { _ = self.lookUpEntry(key, for: call, into: &effects) }
         }
         guard let rest = batch.databaseRequest else {
             let response = batch.mergedResponse(BatchGetItemResponse(results: []))
@@ -64,13 +64,13 @@ extension CacheNode {
             let reply = CacheReply(.success(.batchGetItem(response)), source: source)
             return effects.append(.respond(call.id, reply))
         }
-        self.fetchMisses(batch.misses, .batchGetItem(rest), .batch(batch), call, into: &effects)
+        self.fetchMisses(batch.misses, operation: .batchGetItem(rest), purpose: .batch(batch), call: call, into: &effects)
     }
 
     mutating func completeBatchRead(
         _ batch: CachedBatchRead,
-        _ completion: Completion,
-        _ reply: inout CacheReply,
+        completion: CompletedRequest,
+        reply: inout CacheReply,
         into effects: inout [CacheEffect]
     ) {
         guard case .batchGetItem(let response) = reply.response else { return }
@@ -85,7 +85,7 @@ extension CacheNode {
             )
         }
         for table in batch.request.tables where table.consistentRead == true {
-            self.shared.metrics.add(table.keys.count, to: \.passed, of: table.table)
+            self.replica.metrics.add(table.keys.count, to: \.passed, of: table.table)
         }
         reply.outcome = .success(.batchGetItem(batch.mergedResponse(response)))
         reply.source = completion.keys.isEmpty ? .pass : .miss
@@ -93,15 +93,15 @@ extension CacheNode {
 
     // MARK: Pages
 
-    mutating func readPage(_ call: ClientCall, into effects: inout [CacheEffect]) {
+    mutating func handleQueryOrScan(_ call: ClientCall, into effects: inout [CacheEffect]) {
         let (table, isStrong, capacity) = call.request.operation.pageOptions
         guard !isStrong, self.store.settings.pageLifetime > 0 else {
-            return self.passThrough(call, [table], into: &effects)
+            return self.passThrough(call, tables: [table], into: &effects)
         }
         // Always request the consumed capacity, to measure what each hit saves.
-        let counted = call.request.operation.returning(capacity: .total)
-        let key = CacheKey(table, isPage: true, RequestWriter.request(counted).body)
-        if let entry = self.lookUp(key, call, into: &effects), case .page(var page) = entry.content {
+        let counted = call.request.operation.withReturnConsumedCapacity(.total)
+        let key = CacheKey(table, isPage: true, RequestWriter.encodeRequest(counted).body)
+        if let entry = self.lookUpEntry(key, for: call, into: &effects), case .page(var page) = entry.content {
             page.consumed = .forCacheHit(table: table, requested: capacity)
             let source = CacheReply.Source.hit(age: call.now.since(entry.createdAt))
             return effects.append(
@@ -109,13 +109,13 @@ extension CacheNode {
             )
         }
         let operation = capacity == .none ? counted : call.request.operation
-        self.fetchMisses([key], operation, .page(tellsCapacity: capacity != .none), call, into: &effects)
+        self.fetchMisses([key], operation: operation, purpose: .page(tellsCapacity: capacity != .none), call: call, into: &effects)
     }
 
     mutating func completePageRead(
-        _ returnsCapacity: Bool,
-        _ completion: Completion,
-        _ reply: inout CacheReply,
+        returnsCapacity: Bool,
+        completion: CompletedRequest,
+        reply: inout CacheReply,
         into effects: inout [CacheEffect]
     ) {
         guard case .page(var page) = reply.response else { return }
@@ -139,30 +139,30 @@ extension CacheNode {
 
     // MARK: Hits and misses
 
-    private mutating func lookUp(_ key: CacheKey, _ call: ClientCall, into effects: inout [CacheEffect])
+    private mutating func lookUpEntry(_ key: CacheKey, for call: ClientCall, into effects: inout [CacheEffect])
         -> CacheEntry?
     {
-        guard let entry = self.shared.store.touch(key, now: call.now) else { return nil }
-        self.shared.metrics.recordHit(key, entry, age: call.now.since(entry.createdAt))
+        guard let entry = self.replica.store.getAndPromote(key, now: call.now) else { return nil }
+        self.replica.metrics.recordHit(key, entry, age: call.now.since(entry.createdAt))
         // Resend the entry: the forwarding replica is new or has evicted it.
-        if call.request.isForwarded, self.isPrimary, !self.shared.inFlight.hasWriteInFlight(key) {
-            self.shared.broadcast(.store(key, entry), into: &effects)
+        if call.request.isForwarded, self.isPrimary, !self.replica.inFlight.hasWriteInFlight(key) {
+            self.replica.broadcast(.store(key, entry), into: &effects)
         }
         return entry
     }
 
     private mutating func fetchMisses(
         _ keys: [CacheKey],
-        _ operation: Operation,
-        _ purpose: PendingTask.Purpose,
-        _ call: ClientCall,
+        operation: Operation,
+        purpose: PendingTask.Purpose,
+        call: ClientCall,
         into effects: inout [CacheEffect]
     ) {
         if let position = self.forwardingTarget(for: call) {
             return self.forward(call, to: position, into: &effects)
         }
         var task = PendingTask(purpose: purpose, request: call.id, sentAt: call.now)
-        task.tickets = keys.map { self.shared.inFlight.begin($0, isWrite: false) }
+        task.tickets = keys.map { self.replica.inFlight.beginRequest($0, isWrite: false) }
         self.sendRequest(operation, task: task, into: &effects)
     }
 
@@ -174,17 +174,17 @@ extension CacheNode {
         into effects: inout [CacheEffect]
     ) {
         let key = requested.key
-        self.shared.metrics.add(1, to: key.isPage ? \.pageMisses : \.itemMisses, of: key.table)
+        self.replica.metrics.add(1, to: key.isPage ? \.pageMisses : \.itemMisses, of: key.table)
         let isWanted = requested.isCurrent && self.store.entry(key, now: now) == nil
         guard self.isPrimary, isWanted || self.bug == .cacheFillOverwritesWrite else { return }
-        self.shared.publish(.store(key, entry), into: &effects)
+        self.replica.publish(.store(key, entry), into: &effects)
     }
 }
 
 extension ConsumedCapacity {
     /// Returns zero consumed capacity if the request asks for capacity.
     static func forCacheHit(table: String, requested: ReturnConsumedCapacity) -> ConsumedCapacity? {
-        Capacity.consumed(requested, table: table, halfUnits: 0)
+        Capacity.consumedIfRequested(requested, table: table, halfUnits: 0)
     }
 }
 
@@ -197,7 +197,7 @@ extension Operation {
         return (scan.table, scan.consistentRead, scan.returnConsumedCapacity)
     }
 
-    fileprivate func returning(capacity: ReturnConsumedCapacity) -> Operation {
+    fileprivate func withReturnConsumedCapacity(_ capacity: ReturnConsumedCapacity) -> Operation {
         if case .query(var query) = self {
             query.returnConsumedCapacity = capacity
             return .query(query)

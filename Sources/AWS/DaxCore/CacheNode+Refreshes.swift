@@ -8,8 +8,8 @@ extension CacheNode {
     /// Rereads the keys of a completed request that need a refresh and have no write in flight.
     ///
     /// The `thenRespond` reply is sent afterwards, or immediately if there is nothing to read.
-    mutating func refresh(
-        after completion: Completion,
+    mutating func refreshWrittenKeys(
+        after completion: CompletedRequest,
         isSingle: Bool,
         thenRespond: (id: UInt64, reply: CacheReply)?,
         into effects: inout [CacheEffect]
@@ -31,12 +31,12 @@ extension CacheNode {
             request: thenRespond?.id,
             sentAt: completion.now
         )
-        task.tickets = keys.map { self.shared.inFlight.begin($0, isWrite: false) }
+        task.tickets = keys.map { self.replica.inFlight.beginRequest($0, isWrite: false) }
         self.refreshes += 1
-        self.sendRequest(operation.reportingVersions(), task: task, into: &effects)
+        self.sendRequest(operation.withItemVersionReporting(), task: task, into: &effects)
     }
 
-    mutating func completeRefresh(_ completion: Completion, _ reply: CacheReply, into effects: inout [CacheEffect]) {
+    mutating func completeRefresh(_ completion: CompletedRequest, _ reply: CacheReply, into effects: inout [CacheEffect]) {
         self.refreshes -= 1
         var read: [(item: Item?, note: ItemVersionInfo?)] = []
         if case .getItem(let response) = reply.response { read = [(response.item, reply.version)] }
@@ -52,8 +52,8 @@ extension CacheNode {
                 continue
             }
             let entry = CacheEntry(.item(found.item), version: found.note, createdAt: completion.sentAt)
-            self.shared.publish(.store(requested.key, entry), into: &effects)
+            self.replica.publish(.store(requested.key, entry), into: &effects)
         }
-        self.refresh(after: completion, isSingle: completion.keys.count == 1, thenRespond: nil, into: &effects)
+        self.refreshWrittenKeys(after: completion, isSingle: completion.keys.count == 1, thenRespond: nil, into: &effects)
     }
 }

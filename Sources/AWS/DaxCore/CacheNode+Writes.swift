@@ -6,11 +6,11 @@ import Primitives
 ///
 /// Writes never update the query cache.
 extension CacheNode {
-    mutating func write(_ call: ClientCall, into effects: inout [CacheEffect]) {
+    mutating func writeThrough(_ call: ClientCall, into effects: inout [CacheEffect]) {
         if let position = self.forwardingTarget(for: call) {
             return self.forward(call, to: position, into: &effects)
         }
-        var operation = call.request.operation.reportingVersions()
+        var operation = call.request.operation.withItemVersionReporting()
         if case .write(var write) = operation, write.isUpdate, write.options.returnValues == .none {
             write.options.returnValues = .allNew
             operation = .write(write)
@@ -18,37 +18,37 @@ extension CacheNode {
         let keys = call.request.writtenKeys
         // Invalidate the peers first, so that none serves the old value if this node crashes
         // mid-write.
-        self.shared.broadcast(.drop(keys), into: &effects)
+        self.replica.broadcast(.drop(keys), into: &effects)
         var task = PendingTask(
             purpose: .write(call.request.operation),
             request: call.id,
             sentAt: call.now
         )
-        task.tickets = keys.map { self.shared.inFlight.begin($0, isWrite: true) }
+        task.tickets = keys.map { self.replica.inFlight.beginRequest($0, isWrite: true) }
         self.sendRequest(operation, task: task, into: &effects)
     }
 
     /// Invalidates keys that the primary may have written without publishing the change.
     mutating func invalidateWrittenKeys(_ request: CacheRequest, into effects: inout [CacheEffect]) {
         let keys = request.writtenKeys
-        for key in keys { self.shared.inFlight.invalidate(key) }
-        if !keys.isEmpty { self.shared.publish(.drop(keys), into: &effects) }
+        for key in keys { self.replica.inFlight.invalidate(key) }
+        if !keys.isEmpty { self.replica.publish(.drop(keys), into: &effects) }
     }
 
     mutating func completeWrite(
         _ operation: Operation,
-        _ completion: Completion,
-        _ databaseReply: CacheReply,
+        completion: CompletedRequest,
+        databaseReply: CacheReply,
         into effects: inout [CacheEffect]
     ) {
         var reply = databaseReply
         var invalidated: [CacheKey] = []
         for (write, requested) in zip(operation.writes, completion.keys) {
             guard let outcome = self.writeOutcome(of: write, in: operation, databaseReply) else { continue }
-            if databaseReply.response != nil { self.shared.metrics.add(1, to: \.writes, of: write.table) }
+            if databaseReply.response != nil { self.replica.metrics.add(1, to: \.writes, of: write.table) }
             if case .known(let item) = outcome, requested.isCurrent || self.bug == .cacheLastAnswerWins {
                 let entry = CacheEntry(.item(item), version: databaseReply.version, createdAt: completion.sentAt)
-                self.shared.publish(.store(requested.key, entry), into: &effects)
+                self.replica.publish(.store(requested.key, entry), into: &effects)
                 self.keysToRefresh.remove(requested.key)
             } else {
                 invalidated.append(requested.key)
@@ -61,12 +61,12 @@ extension CacheNode {
             response.attributes = nil
             reply.outcome = .success(.itemChanged(response))
         }
-        if !invalidated.isEmpty { self.shared.publish(.drop(invalidated), into: &effects) }
+        if !invalidated.isEmpty { self.replica.publish(.drop(invalidated), into: &effects) }
         var waiting: (id: UInt64, reply: CacheReply)? = completion.request.map { ($0, reply) }
         let isSingle = if case .write = operation { true } else { false }
         // As in DAX, a transaction gets its response before the refresh. So does a batch.
         if !isSingle, let (id, reply) = waiting.take() { effects.append(.respond(id, reply)) }
-        self.refresh(after: completion, isSingle: isSingle, thenRespond: waiting, into: &effects)
+        self.refreshWrittenKeys(after: completion, isSingle: isSingle, thenRespond: waiting, into: &effects)
     }
 
     private enum WriteOutcome {

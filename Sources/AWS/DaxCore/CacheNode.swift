@@ -21,11 +21,11 @@ public struct CacheNode: Sendable {
 
         var purpose: Purpose
         var request: UInt64?
-        var tickets: [InFlightKeyMonitor.Ticket] = []
+        var tickets: [InFlightKeyMonitor.RequestTicket] = []
         var sentAt: Instant
     }
 
-    var shared: ReplicatedCacheStore
+    var replica: ReplicatedCacheStore
     private var pendingTasks: [UInt64: PendingTask] = [:]
     private var nextTaskID: UInt64 = 0
     /// The keys that need a strongly consistent read once their writes complete.
@@ -33,21 +33,21 @@ public struct CacheNode: Sendable {
     var refreshes = 0
 
     public init(position: Int, members: [Int], settings: CacheSettings, now: Instant) {
-        self.shared = ReplicatedCacheStore(CachePrimaryElection(position: position, members: members, now: now), settings)
+        self.replica = ReplicatedCacheStore(CachePrimaryElection(position: position, members: members, now: now), settings)
     }
 
-    public var store: CacheStore { self.shared.store }
-    public var metrics: DaxNodeMetrics { self.shared.metrics }
-    public var term: UInt64 { self.shared.election.term }
-    public var primary: Int? { self.shared.election.primary }
-    public var isPrimary: Bool { self.shared.election.isPrimary }
+    public var store: CacheStore { self.replica.store }
+    public var metrics: DaxNodeMetrics { self.replica.metrics }
+    public var term: UInt64 { self.replica.election.term }
+    public var primary: Int? { self.replica.election.primary }
+    public var isPrimary: Bool { self.replica.election.isPrimary }
     /// The positions of this node and its live peers.
-    public var liveNodes: [Int] { self.shared.election.liveNodes }
+    public var liveNodes: [Int] { self.replica.election.liveNodes }
     public var requestsInFlight: Int { self.pendingTasks.count }
-    var bug: Bug? { self.shared.store.settings.bug }
+    var bug: InjectedBug? { self.replica.store.settings.bug }
 
     /// Returns whether this node has a write of the item in flight.
-    public func hasWriteInFlight(_ key: CacheKey) -> Bool { self.shared.inFlight.hasWriteInFlight(key) }
+    public func hasWriteInFlight(_ key: CacheKey) -> Bool { self.replica.inFlight.hasWriteInFlight(key) }
 
     public mutating func step(_ event: CacheEvent, now: Instant, into effects: inout [CacheEffect])
     {
@@ -57,24 +57,24 @@ public struct CacheNode: Sendable {
         case .response(let taskID, let reply): self.completeTask(taskID, response: reply, now: now, into: &effects)
         case .undelivered(let taskID): self.completeTask(taskID, response: nil, now: now, into: &effects)
         case .message(let message, let sender):
-            self.shared.receive(message, from: sender, now: now, into: &effects)
-        case .disconnected(let position): self.shared.updateElection(into: &effects) { $0.markDead(position) }
-        case .members(let positions): self.shared.updateElection(into: &effects) { $0.members = positions }
+            self.replica.receive(message, from: sender, now: now, into: &effects)
+        case .disconnected(let position): self.replica.updateElection(into: &effects) { $0.markDead(position) }
+        case .members(let positions): self.replica.updateElection(into: &effects) { $0.members = positions }
         case .tick:
-            self.shared.updateElection(into: &effects) { $0.tick(now: now) }
-            self.shared.broadcast(nil, into: &effects)
-            self.shared.store.sweep(now: now)
-        case .flush(let table): self.shared.publish(.flush(table), into: &effects)
-        case .settings(let settings): self.shared.store.settings = settings
+            self.replica.updateElection(into: &effects) { $0.tick(now: now) }
+            self.replica.broadcast(nil, into: &effects)
+            self.replica.store.sweepExpired(now: now)
+        case .flush(let table): self.replica.publish(.flush(table), into: &effects)
+        case .settings(let settings): self.replica.store.settings = settings
         }
-        if self.primary != primary { self.reclaimForwarded(now: now, into: &effects) }
+        if self.primary != primary { self.retryOrFailForwarded(now: now, into: &effects) }
     }
 
     /// Scans all entries and describes each violated invariant.
     public func checkInvariants() -> [String] {
         let hasLeakedKeys =
             self.pendingTasks.isEmpty
-            && (!self.shared.inFlight.isEmpty || self.refreshes != 0 || !self.keysToRefresh.isEmpty)
+            && (!self.replica.inFlight.isEmpty || self.refreshes != 0 || !self.keysToRefresh.isEmpty)
         return self.store.checkInvariants() + (hasLeakedKeys ? ["a key is watched for nobody"] : [])
     }
 
@@ -86,13 +86,13 @@ public struct CacheNode: Sendable {
     ) {
         let call = ClientCall(id: id, request: request, now: now)
         switch request.operation {
-        case .getItem(let get): self.read(get, call, into: &effects)
-        case .batchGetItem(let batch): self.read(batch, call, into: &effects)
-        case .query, .scan: self.readPage(call, into: &effects)
-        case .write, .batchWriteItem, .transactWriteItems: self.write(call, into: &effects)
-        case .transactGetItems(let read): self.passThrough(call, read.gets.map(\.table), into: &effects)
+        case .getItem(let get): self.handleGetItem(get, call, into: &effects)
+        case .batchGetItem(let batch): self.handleBatchGet(batch, call, into: &effects)
+        case .query, .scan: self.handleQueryOrScan(call, into: &effects)
+        case .write, .batchWriteItem, .transactWriteItems: self.writeThrough(call, into: &effects)
+        case .transactGetItems(let read): self.passThrough(call, tables: read.gets.map(\.table), into: &effects)
         case .statement, .table, .stream, .load, .immediate, .searchVectors:
-            self.passThrough(call, [], into: &effects)
+            self.passThrough(call, tables: [], into: &effects)
         }
     }
 
@@ -106,7 +106,7 @@ public struct CacheNode: Sendable {
     // MARK: Outgoing requests
 
     /// Sends a request to the database without caching the response.
-    mutating func passThrough(_ call: ClientCall, _ tables: [String], into effects: inout [CacheEffect]) {
+    mutating func passThrough(_ call: ClientCall, tables: [String], into effects: inout [CacheEffect]) {
         let task = PendingTask(purpose: .passed(tables: tables), request: call.id, sentAt: call.now)
         self.sendRequest(call.request.operation, task: task, into: &effects)
     }
@@ -117,7 +117,7 @@ public struct CacheNode: Sendable {
     }
 
     mutating func forward(_ call: ClientCall, to position: Int, into effects: inout [CacheEffect]) {
-        self.shared.metrics.forwarded += 1
+        self.replica.metrics.forwarded += 1
         let task = PendingTask(
             purpose: .forwarded(call.request, to: position),
             request: call.id,
@@ -144,7 +144,7 @@ public struct CacheNode: Sendable {
 
     /// Stops waiting for a former primary: reads are retried, and writes to a dead one fail as
     /// unknown.
-    private mutating func reclaimForwarded(now: Instant, into effects: inout [CacheEffect]) {
+    private mutating func retryOrFailForwarded(now: Instant, into effects: inout [CacheEffect]) {
         for taskID in self.pendingTasks.keys.sorted() {
             guard case .forwarded(let request, let position) = self.pendingTasks[taskID]?.purpose else {
                 continue
@@ -166,8 +166,8 @@ public struct CacheNode: Sendable {
     ) {
         guard let task = self.pendingTasks.removeValue(forKey: taskID) else { return }
         var reply = response ?? CacheReply(.failure(.cacheUnreachable))
-        let keys = task.tickets.map { (key: $0.key, isCurrent: self.shared.inFlight.end($0)) }
-        let completion = Completion(keys: keys, request: task.request, sentAt: task.sentAt, now: now)
+        let keys = task.tickets.map { (key: $0.key, isCurrent: self.replica.inFlight.endRequest($0)) }
+        let completion = CompletedRequest(keys: keys, request: task.request, sentAt: task.sentAt, now: now)
         switch task.purpose {
         case .forwarded(var request, _):
             if response == nil, let id = task.request {
@@ -177,17 +177,17 @@ public struct CacheNode: Sendable {
             if reply.isOutcomeUnknown { self.invalidateWrittenKeys(request, into: &effects) }
         case .passed(let tables):
             for table in tables where reply.response != nil {
-                self.shared.metrics.add(1, to: \.passed, of: table)
+                self.replica.metrics.add(1, to: \.passed, of: table)
             }
-        case .item(let projection): self.completeItemRead(projection, completion, &reply, into: &effects)
-        case .batch(let batch): self.completeBatchRead(batch, completion, &reply, into: &effects)
-        case .page(let returnsCapacity): self.completePageRead(returnsCapacity, completion, &reply, into: &effects)
+        case .item(let projection): self.completeItemRead(projection, completion: completion, reply: &reply, into: &effects)
+        case .batch(let batch): self.completeBatchRead(batch, completion: completion, reply: &reply, into: &effects)
+        case .page(let returnsCapacity): self.completePageRead(returnsCapacity: returnsCapacity, completion: completion, reply: &reply, into: &effects)
         case .write(let operation):
             if response == nil {
-                self.refresh(after: completion, isSingle: keys.count == 1, thenRespond: nil, into: &effects)
+                self.refreshWrittenKeys(after: completion, isSingle: keys.count == 1, thenRespond: nil, into: &effects)
                 break
             }
-            return self.completeWrite(operation, completion, reply, into: &effects)
+            return self.completeWrite(operation, completion: completion, databaseReply: reply, into: &effects)
         case .refresh(let waiting):
             self.completeRefresh(completion, reply, into: &effects)
             reply = waiting ?? reply
@@ -196,7 +196,7 @@ public struct CacheNode: Sendable {
     }
 
     /// The context of a completed outgoing request.
-    struct Completion {
+    struct CompletedRequest {
         /// The request's keys, each current if no known write overlapped the request.
         let keys: [(key: CacheKey, isCurrent: Bool)]
         let request: UInt64?

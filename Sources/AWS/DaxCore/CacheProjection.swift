@@ -14,12 +14,12 @@ struct CacheProjection: Sendable {
             return
         }
         do throws(ExpressionError) {
-            var substitutions = try Substitutions(ExpressionBindings(names: bindings.names))
+            var substitutions = try ExpressionPlaceholders(ExpressionBindings(names: bindings.names))
             self.expression = try ProjectionExpression(parsing: text, &substitutions)
             try substitutions.requireAllUsed()
             for name in key.entries.map(\.name) {
                 let attribute = KeyAttribute(name: name, type: .string)
-                try self.expression?.check(schema: KeySchema(partitionKey: attribute))
+                try self.expression?.rejectPathsIntoKeys(schema: KeySchema(partitionKey: attribute))
             }
         } catch {
             return nil

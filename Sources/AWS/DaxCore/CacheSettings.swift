@@ -8,7 +8,7 @@ public struct CacheSettings: Equatable, Sendable {
     public var pageLifetime: Nanoseconds = .seconds(300)
     /// The memory limit per node for items and pages together.
     public var bytesMax = 64 << 20
-    public var bug: Bug?
+    public var bug: InjectedBug?
 
     public init() {}
 }

@@ -10,19 +10,19 @@ public struct CacheStore: Sendable {
     }
 
     /// A node of the LRU list.
-    private struct Slot {
+    private struct LRUNode {
         var stored: StoredEntry?
         var newer = 0
         var older = 0
     }
 
     /// The circular LRU list; slot 0 is a sentinel whose `older` link is the newest entry.
-    private var slots = [Slot()]
+    private var slots = [LRUNode()]
     private var free: [Int] = []
     private var index: [CacheKey: Int] = [:]
     private var swept = 0
 
-    public internal(set) var settings: CacheSettings { didSet { self.evict(for: 0) } }
+    public internal(set) var settings: CacheSettings { didSet { self.evictToFit(bytes: 0) } }
     public private(set) var bytes = 0
     /// The entry count of each table that has entries.
     public private(set) var tables: [String: Int] = [:]
@@ -44,11 +44,11 @@ public struct CacheStore: Sendable {
 
     /// Returns an unexpired entry without updating the LRU order.
     public func entry(_ key: CacheKey, now: Instant) -> CacheEntry? {
-        self.slot(key, now: now).map { self.slots[$0].stored!.entry }
+        self.findLiveSlot(key, now: now).map { self.slots[$0].stored!.entry }
     }
 
     /// The entries that are served, the most recently used first.
-    public func recent(_ countMax: Int, withPages: Bool = true, now: Instant) -> [StoredEntry] {
+    public func mostRecentEntries(limit countMax: Int, withPages: Bool = true, now: Instant) -> [StoredEntry] {
         var found: [StoredEntry] = []
         var slot = self.slots[0].older
         while slot != 0, found.count < countMax {
@@ -60,10 +60,10 @@ public struct CacheStore: Sendable {
     }
 
     /// Returns an unexpired entry and marks it as the most recently used.
-    mutating func touch(_ key: CacheKey, now: Instant) -> CacheEntry? {
-        guard let slot = self.slot(key, now: now) else { return nil }
+    mutating func getAndPromote(_ key: CacheKey, now: Instant) -> CacheEntry? {
+        guard let slot = self.findLiveSlot(key, now: now) else { return nil }
         self.unlink(slot)
-        self.link(slot)
+        self.linkAsNewest(slot)
         self.slots[slot].stored!.hits += 1
         if self.settings.bug == .cacheHitRenews { self.slots[slot].stored!.entry.createdAt = now }
         return self.slots[slot].stored!.entry
@@ -76,13 +76,13 @@ public struct CacheStore: Sendable {
         }
         let bytes = CacheLimits.entryOverheadBytes + key.bytes.count + entry.bytes
         guard bytes <= self.settings.bytesMax else { return }
-        self.evict(for: bytes)
+        self.evictToFit(bytes: bytes)
         let slot = self.free.popLast() ?? self.slots.count
-        if slot == self.slots.count { self.slots.append(Slot()) }
+        if slot == self.slots.count { self.slots.append(LRUNode()) }
         let stored = StoredEntry(key: key.compacted, entry: entry, bytes: bytes)
         self.slots[slot].stored = stored
         self.index[stored.key] = slot
-        self.link(slot)
+        self.linkAsNewest(slot)
         self.updateCounters(for: stored, sign: 1)
     }
 
@@ -99,7 +99,7 @@ public struct CacheStore: Sendable {
     }
 
     /// Removes the expired entries from the next batch of slots.
-    mutating func sweep(now: Instant) {
+    mutating func sweepExpired(now: Instant) {
         for _ in 0..<min(self.slots.count, CacheLimits.sweptSlots) {
             self.swept = (self.swept + 1) % self.slots.count
             guard self.slots[self.swept].stored != nil, !self.isLive(self.swept, now: now) else {
@@ -110,7 +110,7 @@ public struct CacheStore: Sendable {
         }
     }
 
-    private func slot(_ key: CacheKey, now: Instant) -> Int? {
+    private func findLiveSlot(_ key: CacheKey, now: Instant) -> Int? {
         self.index[key].flatMap { self.isLive($0, now: now) ? $0 : nil }
     }
 
@@ -119,7 +119,7 @@ public struct CacheStore: Sendable {
         return end.map { now < $0 } ?? true
     }
 
-    private mutating func evict(for bytes: Int) {
+    private mutating func evictToFit(bytes: Int) {
         while self.bytes + bytes > self.settings.bytesMax, self.slots[0].newer != 0 {
             self.remove(self.slots[0].newer)
             self.evicted += 1
@@ -145,7 +145,7 @@ public struct CacheStore: Sendable {
         }
     }
 
-    private mutating func link(_ slot: Int) {
+    private mutating func linkAsNewest(_ slot: Int) {
         let newest = self.slots[0].older
         (self.slots[slot].newer, self.slots[slot].older) = (0, newest)
         self.slots[newest].newer = slot

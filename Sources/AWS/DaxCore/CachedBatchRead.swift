@@ -13,9 +13,9 @@ struct CachedBatchRead: Sendable {
     /// The request to send to the database, or nil if none is needed.
     private(set) var databaseRequest: BatchGetItemRequest?
     /// One part per table.
-    private var parts: [Part] = []
+    private var parts: [TableResult] = []
 
-    private struct Part {
+    private struct TableResult {
         /// The projection to apply locally, or nil if the database applies it.
         var projection: CacheProjection?
         var items: [Item] = []
@@ -31,7 +31,7 @@ struct CachedBatchRead: Sendable {
         for table in request.tables {
             guard table.consistentRead != true else {
                 toFetch.append(table)
-                self.parts.append(Part())
+                self.parts.append(TableResult())
                 continue
             }
             let keys = table.keys.map { CacheKey(table.table, key: $0) }
@@ -43,7 +43,7 @@ struct CachedBatchRead: Sendable {
                     key: table.keys[0]
                 )
             else { return nil }
-            var (part, missing) = (Part(projection: projection), [Item]())
+            var (part, missing) = (TableResult(projection: projection), [Item]())
             for key in keys {
                 let entry = store.entry(key, now: now)
                 guard bytes + (entry?.bytes ?? 0) <= CacheLimits.batchBytesMax else {

@@ -3,7 +3,7 @@ public import Primitives
 /// One cache node's request counters since startup; each request is counted at one node only.
 public struct DaxNodeMetrics: Sendable {
     /// A table's counters for successful requests; hits, misses and writes are counted per item.
-    public struct Table: Equatable, Sendable {
+    public struct TableCounters: Equatable, Sendable {
         public let name: String
         public var itemHits = 0
         public var itemMisses = 0
@@ -26,7 +26,7 @@ public struct DaxNodeMetrics: Sendable {
         self.ageBounds.firstIndex { age <= $0 } ?? self.ageBounds.count
     }
 
-    public private(set) var tables: [Table] = []
+    public private(set) var tables: [TableCounters] = []
     /// A histogram of entry ages at the time of a hit.
     public private(set) var hitAges = [Int](repeating: 0, count: ageBounds.count + 1)
     /// The number of requests forwarded to the primary, which counts them.
@@ -35,7 +35,7 @@ public struct DaxNodeMetrics: Sendable {
     public internal(set) var emptied = 0
     private var tableIndices: [String: Int] = [:]
 
-    mutating func add(_ count: Int, to metric: WritableKeyPath<Table, Int>, of table: String) {
+    mutating func add(_ count: Int, to metric: WritableKeyPath<TableCounters, Int>, of table: String) {
         let index = self.tableIndex(of: table)
         self.tables[index][keyPath: metric] += count
     }
@@ -51,12 +51,12 @@ public struct DaxNodeMetrics: Sendable {
         if let index = self.tableIndices[table] { return index }
         guard self.tables.count < CacheLimits.tablesMax else {
             if self.tables.count == CacheLimits.tablesMax {
-                self.tables.append(Table(name: "(others)"))
+                self.tables.append(TableCounters(name: "(others)"))
             }
             return CacheLimits.tablesMax
         }
         self.tableIndices[table] = self.tables.count
-        self.tables.append(Table(name: table))
+        self.tables.append(TableCounters(name: table))
         return self.tables.count - 1
     }
 }

@@ -3,7 +3,7 @@
 /// Responses may arrive in a different order than the database executed the requests. A response
 /// therefore shows an item's current value only if no other write of that item overlapped it.
 struct InFlightKeyMonitor: Sendable {
-    struct Ticket: Sendable {
+    struct RequestTicket: Sendable {
         let key: CacheKey
         let isWrite: Bool
         /// The key's version when the request began, or nil if a write was already in flight.
@@ -11,31 +11,31 @@ struct InFlightKeyMonitor: Sendable {
         fileprivate let epoch: UInt64
     }
 
-    private struct KeyState {
+    private struct InFlightCounts {
         var tickets = 0
         var writes = 0
         var version: UInt64 = 0
     }
 
-    private var states: [CacheKey: KeyState] = [:]
+    private var states: [CacheKey: InFlightCounts] = [:]
     private var epoch: UInt64 = 0
 
     var isEmpty: Bool { self.states.isEmpty }
 
     func hasWriteInFlight(_ key: CacheKey) -> Bool { (self.states[key]?.writes ?? 0) > 0 }
 
-    mutating func begin(_ key: CacheKey, isWrite: Bool) -> Ticket {
-        var state = self.states[key] ?? KeyState()
+    mutating func beginRequest(_ key: CacheKey, isWrite: Bool) -> RequestTicket {
+        var state = self.states[key] ?? InFlightCounts()
         let isAlone = state.writes == 0
         state.tickets += 1
         if isWrite { (state.writes, state.version) = (state.writes + 1, state.version + 1) }
         self.states[key] = state
         let version = isAlone ? state.version : nil
-        return Ticket(key: key, isWrite: isWrite, version: version, epoch: self.epoch)
+        return RequestTicket(key: key, isWrite: isWrite, version: version, epoch: self.epoch)
     }
 
     /// Ends a request and returns whether its result is still current.
-    mutating func end(_ ticket: Ticket) -> Bool {
+    mutating func endRequest(_ ticket: RequestTicket) -> Bool {
         var state = self.states[ticket.key]!
         state.tickets -= 1
         if ticket.isWrite { state.writes -= 1 }

@@ -6,7 +6,7 @@ import Primitives
 /// invalidate. A replica that detects a gap clears its cache, because it cannot know what it
 /// missed.
 struct ReplicatedCacheStore: Sendable {
-    private typealias Position = CacheMessage.Position
+    private typealias Position = CacheMessage.ReplicationPosition
 
     var store: CacheStore
     var inFlight = InFlightKeyMonitor()

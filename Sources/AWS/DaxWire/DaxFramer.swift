@@ -20,8 +20,8 @@ enum DaxMethod: Int, CaseIterable {
 
     /// Reads the service ID and method ID that begin a request.
     init(_ cursor: inout CBORCursor) throws(ServiceError) {
-        guard try cursor.int() == 1 else { throw .malformed }
-        let number = try cursor.int()
+        guard try cursor.readInt() == 1 else { throw .malformed }
+        let number = try cursor.readInt()
         guard let method = DaxMethod(rawValue: number) else {
             throw .unsupported("the method \(number)")
         }
@@ -68,7 +68,7 @@ public struct DaxFramer {
     /// appended.
     ///
     /// - Throws: If the message boundary cannot be determined.
-    public mutating func next(in bytes: UnsafeRawBufferPointer) throws(ServiceError) -> Message? {
+    public mutating func nextMessage(in bytes: UnsafeRawBufferPointer) throws(ServiceError) -> Message? {
         guard self.hasHandshake || zip(bytes, Self.magic).allSatisfy({ $0 == $1 }) else {
             throw .malformed
         }

@@ -1,5 +1,5 @@
 /// The methods of the DAX client protocol, as the operations reference lists them.
-public enum DaxMethods {
+public enum DaxMethodDocumentation {
     public static var all: [(name: String, note: String)] {
         DaxMethod.allCases.map { ($0.name, $0.note) }
     }

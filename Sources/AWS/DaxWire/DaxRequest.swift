@@ -13,9 +13,9 @@ public enum DaxRequest {
     ///
     /// - Throws: `requestedResourceNotFound` if `schema` lacks a table, or `unknownList`. In both
     ///   cases the host may load the missing data and retry.
-    public static func read(
+    public static func decode(
         _ message: UnsafeRawBufferPointer,
-        _ lists: AttributeLists,
+        lists: AttributeListRegistry,
         schema: (String) -> KeySchema?
     ) throws(ServiceError) -> DaxRequest {
         var cursor = CBORCursor(message)
@@ -23,46 +23,46 @@ public enum DaxRequest {
         var response = CBORWriter()
         switch method {
         case .endpoints: return .endpoints
-        case .defineKeySchema: return .keySchema(table: try cursor.table(.bytes))
+        case .defineKeySchema: return .keySchema(table: try cursor.readTableName(.bytes))
         case .defineAttributeList:
-            let list = try lists.list(cursor.int())
-            response.begin(.array, 0)
-            response.begin(.array, try AttributeLists.count(of: list))
+            let list = try lists.findList(id: cursor.readInt())
+            response.writeLength(of: .array, 0)
+            response.writeLength(of: .array, try AttributeListRegistry.nameCount(of: list))
             return .immediateResponse(response.bytes + list)
         case .defineAttributeListId:
-            var (count, list) = (try cursor.begin(.array), CBORWriter())
+            var (count, list) = (try cursor.beginContainer(.array), CBORWriter())
             while cursor.hasNext(&count) {
-                let name = Array(try cursor.string(.text))
-                list.string(.text, name, name.indices)
+                let name = Array(try cursor.readString(.text))
+                list.writeString(.text, from: name, in: name.indices)
             }
             // No item can have names this long, and lists are never freed.
             guard list.bytes.count <= 2 * ItemLimits.itemBytesMax else { throw .itemTooLarge }
-            response.begin(.array, 0)
-            response.int(
+            response.writeLength(of: .array, 0)
+            response.writeInt(
                 try list.bytes.withRawBuffer { (bytes) throws(ServiceError) in
-                    try lists.number(of: bytes)
+                    try lists.internList(bytes)
                 }
             )
             return .immediateResponse(response.bytes)
         default:
             var reader = DaxCallReader(cursor, lists)
-            let operation = try reader.operation(method, schema)
+            let operation = try reader.readOperation(method, schema)
             return .call(DaxCall(operation: operation, parts: reader.parts))
         }
     }
 
     /// Returns all tables of an item operation, so that their key schemas can be fetched together.
-    public static func tables(in message: UnsafeRawBufferPointer) throws(ServiceError) -> [String] {
+    public static func tableNames(in message: UnsafeRawBufferPointer) throws(ServiceError) -> [String] {
         var cursor = CBORCursor(message)
         let method = try DaxMethod(&cursor)
         let isBatch = method == .batchGetItem || method == .batchWriteItem
         guard isBatch || method == .transactGetItems || method == .transactWriteItems else {
-            return [try cursor.table(.bytes)]
+            return [try cursor.readTableName(.bytes)]
         }
         if method == .transactWriteItems { try cursor.skip() }
-        var (count, tables) = (try cursor.begin(isBatch ? .map : .array), [String]())
+        var (count, tables) = (try cursor.beginContainer(isBatch ? .map : .array), [String]())
         while cursor.hasNext(&count) {
-            let table = try cursor.table(isBatch ? .text : .bytes)
+            let table = try cursor.readTableName(isBatch ? .text : .bytes)
             if !tables.contains(table) { tables.append(table) }
             guard tables.count <= DaxCallReader.keysMax else { throw DaxCallReader.tooManyItems(method) }
             if isBatch { try cursor.skip() }
@@ -73,7 +73,7 @@ public enum DaxRequest {
 
 /// An item operation, with the request details needed to encode its response.
 public struct DaxCall: Sendable {
-    struct Part: Sendable {
+    struct TableContext: Sendable {
         var table: String
         var schema: KeySchema
         var projection: DaxProjection?
@@ -81,7 +81,7 @@ public struct DaxCall: Sendable {
 
     public var operation: Operation
     /// One part per table of a batch or action of a transaction; otherwise a single part.
-    var parts: [Part]
+    var parts: [TableContext]
 
     /// The keys of the tables that it writes to.
     public var schemas: [String: KeySchema] {
@@ -92,8 +92,8 @@ public struct DaxCall: Sendable {
 
 extension CBORCursor {
     /// Reads a table name, rejecting ARNs so that an item cannot be cached under two names.
-    mutating func table(_ major: CBORMajorType) throws(ServiceError) -> String {
-        let name = try self.string(major)
+    mutating func readTableName(_ major: CBORMajorType) throws(ServiceError) -> String {
+        let name = try self.readString(major)
         let isGood = name.allSatisfy { byte in
             switch Unicode.Scalar(byte) {
             case "a"..."z", "A"..."Z", "0"..."9", "_", ".", "-": true

@@ -18,16 +18,16 @@ extension JSONValue {
     }
 
     mutating func putPartitionKeyFirst() {
-        let keys = self.list("KeySchema")
+        let keys = self.arrayMember("KeySchema")
         guard keys.map({ $0["KeyType"] }) == ["RANGE", "HASH"] else { return }
         self["KeySchema"] = .array(keys.reversed())
     }
 
     /// Changes only a table with an index, because DynamoDB Local rejects the others too.
-    mutating func removeUnusedDefinitions() {
-        let indexes = self.list("GlobalSecondaryIndexes") + self.list("LocalSecondaryIndexes")
+    mutating func removeUnusedAttributeDefs() {
+        let indexes = self.arrayMember("GlobalSecondaryIndexes") + self.arrayMember("LocalSecondaryIndexes")
         guard !indexes.isEmpty, let all = self["AttributeDefinitions"]?.array else { return }
-        let keys = (indexes + [self]).flatMap { $0.list("KeySchema") }
+        let keys = (indexes + [self]).flatMap { $0.arrayMember("KeySchema") }
         let used = Set(keys.map { $0["AttributeName"]?.string })
         self["AttributeDefinitions"] = .array(
             all.filter { used.contains($0["AttributeName"]?.string) }

@@ -32,7 +32,7 @@ struct FISInput: ServiceInput {
         self.json = json
     }
 
-    func rejection(of name: String, _ violation: InputViolation) -> ServiceFailure {
+    func validationError(for name: String, _ violation: InputViolation) -> ServiceFailure {
         switch violation {
         case .absent: .invalid("Missing required parameter: \(name)")
         case .wrongType(let kind): .invalid("\(name) must be \(kind).")
@@ -44,68 +44,68 @@ struct FISInput: ServiceInput {
         guard text.unicodeScalars.count <= max else { throw .tooLong(name) }
     }
 
-    func text(_ name: String, max: Int) throws(ServiceFailure) -> String? {
-        try self.text(name, 0...max)
+    func readString(_ name: String, max: Int) throws(ServiceFailure) -> String? {
+        try self.readString(name, length: 0...max)
     }
 
-    func required(_ name: String, max: Int) throws(ServiceFailure) -> String {
-        try self.require(name, try self.text(name, max: max).flatMap { $0.isEmpty ? nil : $0 })
+    func requireString(_ name: String, max: Int) throws(ServiceFailure) -> String {
+        try self.require(name, try self.readString(name, max: max).flatMap { $0.isEmpty ? nil : $0 })
     }
 
     /// Reads one of the allowed values, defaulting to the first.
-    func choice(_ name: String, among options: [String]) throws(ServiceFailure) -> String {
-        let word = try self.text(name, max: 64) ?? options[0]
+    func readEnum(_ name: String, among options: [String]) throws(ServiceFailure) -> String {
+        let word = try self.readString(name, max: 64) ?? options[0]
         guard options.contains(word) else {
             throw .invalid("'\(name)' must be one of \(options.joined(separator: ", ")).")
         }
         return word
     }
 
-    func list(_ name: String) throws(ServiceFailure) -> [JSONValue] {
-        try self.value(name, as: "a list") { $0.array } ?? []
+    func readList(_ name: String) throws(ServiceFailure) -> [JSONValue] {
+        try self.readMember(name, as: "a list") { $0.array } ?? []
     }
 
-    func texts(_ name: String) throws(ServiceFailure) -> [String] {
-        let list = try self.list(name)
+    func readStrings(_ name: String) throws(ServiceFailure) -> [String] {
+        let list = try self.readList(name)
         let texts = list.compactMap(\.string)
         guard texts.count == list.count else { throw .invalid("\(name) must hold strings.") }
         return texts
     }
 
     /// Reads a nested object, which is empty if absent.
-    func object(_ name: String) throws(ServiceFailure) -> FISInput {
+    func readObject(_ name: String) throws(ServiceFailure) -> FISInput {
         try FISInput(self[name] ?? [:], name)
     }
 
     /// The members of an object whose names the user chooses.
-    func entries(_ name: String, nameMax: Int = 64) throws(ServiceFailure) -> [JSONValue.Member] {
-        let entries = try self.object(name).json.members ?? []
+    func readMapEntries(_ name: String, nameMax: Int = 64) throws(ServiceFailure) -> [JSONValue.Member] {
+        let entries = try self.readObject(name).json.members ?? []
         for entry in entries { try Self.checkLength(of: entry.name, name: name, max: nameMax) }
         return entries
     }
 
     /// An object of strings.
-    func stringMap(_ name: String, nameMax: Int = 64, max: Int) throws(ServiceFailure) -> FISInput {
-        for entry in try self.entries(name, nameMax: nameMax) {
+    func readStringMap(_ name: String, nameMax: Int = 64, max: Int) throws(ServiceFailure) -> FISInput {
+        for entry in try self.readMapEntries(name, nameMax: nameMax) {
             guard let text = entry.value.string else {
                 throw .invalid("\(entry.name) in \(name) must be a string.")
             }
             try Self.checkLength(of: text, name: entry.name, max: max)
         }
-        return try self.object(name)
+        return try self.readObject(name)
     }
 
-    func tags(_ name: String = "tags") throws(ServiceFailure) -> JSONValue {
-        guard try self.entries(name, nameMax: 128).count <= FISQuotas.tagsMax else {
+    func readTags(_ name: String = "tags") throws(ServiceFailure) -> JSONValue {
+        guard try self.readMapEntries(name, nameMax: 128).count <= FISQuotas.tagsMax else {
             throw .tooLong(name)
         }
-        return try self.stringMap(name, nameMax: 128, max: 256).json
+        return try self.readStringMap(name, nameMax: 128, max: 256).json
     }
 }
 
 extension JSONValue {
     /// An object with only these members.
-    func keeping(_ names: [String]) -> JSONValue {
+    func keepingMembers(_ names: [String]) -> JSONValue {
         .object((self.members ?? []).filter { names.contains($0.name) && $0.value != .null })
     }
 }

@@ -3,19 +3,19 @@ import JSON
 
 /// Builds the response to a list request: items in key order, starting at the request's token.
 enum FISPagination {
-    static func page<Key: Comparable & LosslessStringConvertible>(
+    static func renderPage<Key: Comparable & LosslessStringConvertible>(
         _ items: [(key: Key, json: JSONValue)],
         as name: String,
         _ call: ServiceCall
     ) throws(ServiceFailure) -> JSONValue {
-        let size = Int(call.value("maxResults") ?? "\(FISQuotas.pageMax)")
+        let size = Int(call.queryValue("maxResults") ?? "\(FISQuotas.pageMax)")
         guard let size, (1...FISQuotas.pageMax).contains(size) else {
             throw .invalid("'maxResults' must be within a range of 1 to \(FISQuotas.pageMax).")
         }
-        let (all, token) = (items.sorted { $0.key < $1.key }, call.value("nextToken"))
-        guard let page = ServicePage(of: all, after: token, size: size, key: { $0.key }) else {
+        let (all, token) = (items.sorted { $0.key < $1.key }, call.queryValue("nextToken"))
+        guard let page = PaginatedList(of: all, after: token, size: size, key: { $0.key }) else {
             throw .invalid("Invalid nextToken.")
         }
-        return page.json(name, token: "nextToken") { $0.json }
+        return page.renderResponse(name, token: "nextToken") { $0.json }
     }
 }

@@ -38,15 +38,15 @@ struct FISRecord: Equatable, Sendable {
     }
 
     /// Returns the record's summary, with a key that sorts newest first.
-    func listEntry(_ members: [String]) -> (key: Int, json: JSONValue) {
-        (-self.number, self.json.keeping(members))
+    func summaryEntry(members: [String]) -> (key: Int, json: JSONValue) {
+        (-self.number, self.json.keepingMembers(members))
     }
 
     /// Fails an experiment that was running when the cluster stopped, which ends all faults.
     mutating func markInterrupted(at now: WallTime) {
         let reason = JSONValue.string("The cluster was stopped while the experiment ran.")
         self.json["state"] = ["status": "failed", "reason": reason]
-        self.json["endTime"] = .seconds(now)
+        self.json["endTime"] = .epochSeconds(now)
         for entry in self.json["actions"]?.members ?? [] {
             let status = FISStatus(rawValue: entry.value["state"]?["status"]?.string ?? "")
             guard status?.isFinal != true else { continue }

@@ -67,7 +67,7 @@ public struct FaultInjector: Sendable {
     }
 
     /// Fails an experiment whose target inventory could not be fetched.
-    public mutating func fail(_ experiment: String, because reason: String, at now: WallTime) {
+    public mutating func failTargetResolution(_ experiment: String, because reason: String, at now: WallTime) {
         let reason = "Error resolving targets: \(reason)."
         self.updateExperiment(experiment) { $0.fail(reason: reason, code: "TargetResolutionError", in: "targets", at: now) }
     }
@@ -98,7 +98,7 @@ public struct FaultInjector: Sendable {
         self.active[index].effects = []
         if experiment.state.status.isFinal { self.active.remove(at: index) }
         var record = self.experiments[recordIndex]
-        experiment.describe(into: &record.json)
+        experiment.writeState(into: &record.json)
         record.resolved = record.resolved ?? experiment.resolved?.map { self.resolvedTargetJSON($0, $1) }
         guard record != self.experiments[recordIndex] else { return }
         self.experiments[recordIndex] = record
@@ -116,8 +116,8 @@ public struct FaultInjector: Sendable {
         ]
     }
 
-    func arn(_ resource: String) -> String {
-        "arn:aws:fis:\(self.region):\(OwnAccount.id):\(resource)"
+    func makeARN(_ resource: String) -> String {
+        "arn:aws:fis:\(self.region):\(EmulatedAccount.id):\(resource)"
     }
 
     private static let letters = Array("123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz")
@@ -132,14 +132,14 @@ public struct FaultInjector: Sendable {
     ) -> FISRecord {
         var id = prefix
         for _ in 0..<14 {
-            id.append(Self.letters[Int(self.random.below(UInt64(Self.letters.count)))])
+            id.append(Self.letters[Int(self.random.next(below: UInt64(Self.letters.count)))])
         }
         self.recordCount += 1
         self.revision += 1
         let own: JSONValue = [
-            "id": .string(id), "arn": .string(self.arn("\(kind)/\(id)")),
-            "creationTime": .seconds(now),
+            "id": .string(id), "arn": .string(self.makeARN("\(kind)/\(id)")),
+            "creationTime": .epochSeconds(now),
         ]
-        return FISRecord(token: token, number: self.recordCount, own.adding(members))
+        return FISRecord(token: token, number: self.recordCount, own.addingMembers(members))
     }
 }

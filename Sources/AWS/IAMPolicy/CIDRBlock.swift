@@ -13,7 +13,7 @@ struct CIDRBlock: Sendable {
         let width = isIPv6 ? 128 : 32
         guard parts.count <= 2,
             let address = isIPv6 ? Self.parseIPv6(parts[0]) : Self.parseIPv4(parts[0]),
-            let prefix = parts.count == 2 ? Self.number(parts[1], radix: 10) : UInt128(width),
+            let prefix = parts.count == 2 ? Self.parseNumber(parts[1], radix: 10) : UInt128(width),
             prefix <= width
         else { return nil }
         self.width = width
@@ -28,14 +28,14 @@ struct CIDRBlock: Sendable {
 
     private static func parseIPv4(_ text: Text) -> UInt128? {
         let parts = Self.split(text, at: ".")
-        let bytes = parts.compactMap { Self.number($0, radix: 10) }.filter { $0 < 256 }
+        let bytes = parts.compactMap { Self.parseNumber($0, radix: 10) }.filter { $0 < 256 }
         return parts.count == 4 && bytes.count == 4 ? bytes.reduce(0) { $0 << 8 | $1 } : nil
     }
 
     private static func parseIPv6(_ text: Text) -> UInt128? {
         let gap = text.indices.first { text[$0...].starts(with: "::".utf8) }
-        guard let head = Self.groups(text[..<(gap ?? text.endIndex)], isLast: gap == nil),
-            let tail = Self.groups(text[(gap.map { $0 + 2 } ?? text.endIndex)...], isLast: true)
+        guard let head = Self.parseIPv6Groups(text[..<(gap ?? text.endIndex)], isLast: gap == nil),
+            let tail = Self.parseIPv6Groups(text[(gap.map { $0 + 2 } ?? text.endIndex)...], isLast: true)
         else { return nil }
         let missing = 8 - head.count - tail.count
         guard gap == nil ? missing == 0 : missing > 0 else { return nil }
@@ -44,10 +44,10 @@ struct CIDRBlock: Sendable {
     }
 
     /// Parses IPv6 groups; the last two may be written as an IPv4 address.
-    private static func groups(_ text: Text, isLast: Bool) -> [UInt128]? {
+    private static func parseIPv6Groups(_ text: Text, isLast: Bool) -> [UInt128]? {
         var groups: [UInt128] = []
         for part in text.isEmpty ? [] : Self.split(text, at: ":") {
-            if let group = Self.number(part, radix: 16) {
+            if let group = Self.parseNumber(part, radix: 16) {
                 groups.append(group)
             } else if isLast, part.endIndex == text.endIndex, let four = Self.parseIPv4(part) {
                 groups += [four >> 16, four & 0xFFFF]
@@ -58,7 +58,7 @@ struct CIDRBlock: Sendable {
         return groups
     }
 
-    private static func number(_ text: Text, radix: Int) -> UInt128? {
+    private static func parseNumber(_ text: Text, radix: Int) -> UInt128? {
         guard text.count <= 4, text.allSatisfy(\.isAlphanumeric) else { return nil }
         return UInt128(String(decoding: text, as: UTF8.self), radix: radix)
     }

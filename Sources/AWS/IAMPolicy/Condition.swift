@@ -4,7 +4,7 @@ final class Condition: Sendable {
     private let key: ContextKey
     private let keyWritten: String
     /// The operands, of which one must match, or none for a negated operator.
-    private let operands: [Operand]
+    private let operands: [IAMConditionOperand]
     private let operandsWritten: [String]
 
     /// Whether the principal and the query alone determine the result.
@@ -19,19 +19,19 @@ final class Condition: Sendable {
         hasVariables: Bool
     ) throws(PolicyError) {
         guard !key.isEmpty else { throw values.makeError("needs a key, such as dynamodb:LeadingKeys") }
-        let elements = try values.oneOrMore()
+        let elements = try values.asNonEmptyList()
         self.test = test
         self.key = ContextKey(key)
         self.keyWritten = key
         self.operands = try elements.map { (element) throws(PolicyError) in
-            try Operand(element, for: test.comparison, hasVariables: hasVariables)
+            try IAMConditionOperand(element, for: test.comparison, hasVariables: hasVariables)
         }
         self.operandsWritten = try elements.map { (element) throws(PolicyError) in
-            try element.scalar()
+            try element.asScalarText()
         }
     }
 
-    private init(_ other: Condition, operands: [Operand]) {
+    private init(_ other: Condition, operands: [IAMConditionOperand]) {
         self.test = other.test
         self.key = other.key
         self.keyWritten = other.keyWritten
@@ -73,7 +73,7 @@ final class Condition: Sendable {
         scope.budget.spend(values.reduce(0) { $0 + PolicyEvaluationBudget.comparison + $1.utf8.count })
         let given = values.isEmpty ? "no such key" : "[\(values.joined(separator: ", "))]"
         let listed = zip(self.operands, self.operandsWritten).map { operand, written in
-            operand.template?.text(in: scope) ?? written
+            operand.template?.displayText(in: scope) ?? written
         }
         return "\(self.test.name) \(self.keyWritten) \(verdict): the request has \(given), "
             + "the policy [\(listed.joined(separator: ", "))]"

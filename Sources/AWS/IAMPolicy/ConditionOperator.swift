@@ -1,21 +1,21 @@
 /// A parsed condition operator, such as `ForAllValues:StringNotLikeIfExists`.
 struct ConditionOperator: Sendable {
-    enum Quantifier { case all, any }
+    enum SetQualifier { case all, any }
 
     enum Comparison: Equatable {
-        case text(TextRule)
+        case text(StringMatchMode)
         case bool
-        case number(Order)
-        case date(Order)
+        case number(OrderingRelation)
+        case date(OrderingRelation)
         case binary
         case address
         case absence
     }
 
-    enum TextRule { case exact, ignoringCase, like, arn }
+    enum StringMatchMode { case exact, ignoringCase, like, arn }
 
     /// The required relation of the request's value to the policy's.
-    enum Order: String, CaseIterable {
+    enum OrderingRelation: String, CaseIterable {
         case equal = "Equals"
         case less = "LessThan"
         case lessOrEqual = "LessThanEquals"
@@ -33,10 +33,10 @@ struct ConditionOperator: Sendable {
         }
     }
 
-    private typealias Entry = (name: String, negation: String?, comparison: Comparison)
+    private typealias OperatorDefinition = (name: String, negation: String?, comparison: Comparison)
 
-    private static let entries: [Entry] = {
-        var entries: [Entry] = [
+    private static let entries: [OperatorDefinition] = {
+        var entries: [OperatorDefinition] = [
             ("StringEquals", "StringNotEquals", .text(.exact)),
             ("StringEqualsIgnoreCase", "StringNotEqualsIgnoreCase", .text(.ignoringCase)),
             ("StringLike", "StringNotLike", .text(.like)),
@@ -47,7 +47,7 @@ struct ConditionOperator: Sendable {
             ("BinaryEquals", nil, .binary),
             ("Null", nil, .absence),
         ]
-        for order in Order.allCases {
+        for order in OrderingRelation.allCases {
             for (family, comparison) in [
                 ("Numeric", Comparison.number(order)), ("Date", .date(order)),
             ] {
@@ -59,7 +59,7 @@ struct ConditionOperator: Sendable {
     }()
 
     let name: String
-    let quantifier: Quantifier?
+    let quantifier: SetQualifier?
     let comparison: Comparison
     let isNegated: Bool
     /// Whether the operator ends in `IfExists`, so that an absent key satisfies it.
@@ -67,8 +67,8 @@ struct ConditionOperator: Sendable {
 
     init(_ name: String, at element: PolicyElement) throws(PolicyError) {
         var rest = name[...]
-        var quantifier: Quantifier?
-        for (prefix, meaning) in [("ForAllValues:", Quantifier.all), ("ForAnyValue:", .any)]
+        var quantifier: SetQualifier?
+        for (prefix, meaning) in [("ForAllValues:", SetQualifier.all), ("ForAnyValue:", .any)]
         where name.hasPrefix(prefix) {
             quantifier = meaning
             rest = rest.dropFirst(prefix.count)

@@ -11,11 +11,11 @@ struct ExactNumber: Comparable, Sendable {
         var cursor = PolicyValueScanner(text)
         let isNegative = cursor.consume("-")
         if !isNegative { _ = cursor.consume("+") }
-        let whole = cursor.digits()
-        let fraction = cursor.consume(".") ? cursor.digits() : []
+        let whole = cursor.readDigits()
+        let fraction = cursor.consume(".") ? cursor.readDigits() : []
         var power = 0
         if cursor.consume("e") || cursor.consume("E") {
-            guard let written = Int32(cursor.remainder()) else { return nil }
+            guard let written = Int32(cursor.readRemainder()) else { return nil }
             power = Int(written)
         }
         guard cursor.isAtEnd, !whole.isEmpty || !fraction.isEmpty else { return nil }

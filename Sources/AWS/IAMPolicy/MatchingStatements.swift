@@ -49,19 +49,19 @@ public final class MatchingStatements: Sendable {
     ) {
         let permissions = permissions.effective(for: principal)
         let subject = PrincipalQuery(query, for: principal, permissions)
-        let scope = PolicyEvaluationScope(subject, context: FixedContext([]))
+        let scope = PolicyEvaluationScope(subject, context: StaticRequestContext([]))
         var candidates: [CandidateStatement] = []
-        func add(_ policy: Policy, as type: PolicyDecision.PolicyType) {
+        func addCandidates(_ policy: Policy, as type: PolicyDecision.PolicyType) {
             for index in policy.statements.indices where !scope.budget.isOverdrawn {
                 if let one = CandidateStatement(index, of: policy, as: type, scope) {
                     candidates.append(one)
                 }
             }
         }
-        for policy in permissions.identity { add(policy, as: .identity) }
-        if let policy = resourcePolicy { add(policy, as: .resource) }
-        if let policy = permissions.boundary { add(policy, as: .boundary) }
-        for policy in permissions.session { add(policy, as: .session) }
+        for policy in permissions.identity { addCandidates(policy, as: .identity) }
+        if let policy = resourcePolicy { addCandidates(policy, as: .resource) }
+        if let policy = permissions.boundary { addCandidates(policy, as: .boundary) }
+        for policy in permissions.session { addCandidates(policy, as: .session) }
         self.steps = scope.budget.spent
         self.subject = subject
         self.isSameAccount = principal.account.equalsBytes(of: query.resourceAccount)
@@ -73,19 +73,19 @@ public final class MatchingStatements: Sendable {
     /// result.
     ///
     /// Pass `isPaid` if this budget has already been charged for the list.
-    public func decide(
+    public func authorize(
         context: any RequestContext,
         isPaid: Bool = false,
         _ budget: inout PolicyEvaluationBudget
     ) -> PolicyDecision {
         budget.spend(isPaid ? 0 : self.steps)
         let scope = PolicyEvaluationScope(self.subject, context: context, budget)
-        let outcome = self.outcome(in: scope)
+        let outcome = self.evaluateCandidates(in: scope)
         budget = scope.budget
         return PolicyDecision(outcome: budget.isOverdrawn ? .overBudget : outcome)
     }
 
-    private func outcome(in scope: PolicyEvaluationScope) -> PolicyDecision.Outcome {
+    private func evaluateCandidates(in scope: PolicyEvaluationScope) -> PolicyDecision.Outcome {
         var grants = Grants()
         for candidate in self.candidates where !scope.budget.isOverdrawn {
             let type = candidate.reference.type
@@ -94,10 +94,10 @@ public final class MatchingStatements: Sendable {
             if candidate.denies { return .denied(by: candidate.reference) }
             grants[type] = candidate
         }
-        return self.outcome(of: grants)
+        return self.combineGrants(grants)
     }
 
-    private func outcome(of grants: Grants) -> PolicyDecision.Outcome {
+    private func combineGrants(_ grants: Grants) -> PolicyDecision.Outcome {
         let (isSameAccount, resource) = (self.isSameAccount, grants.resource)
         if self.subject.principal.kind == .root {
             if isSameAccount { return .allowed(by: nil) }

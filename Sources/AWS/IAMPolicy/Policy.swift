@@ -17,11 +17,11 @@ public struct Policy: Sendable {
     public init(_ document: JSONValue, name: String, kind: Kind) throws(PolicyError) {
         let root = PolicyElement(document)
         try root.expectMembers(among: ["Version", "Id", "Statement"])
-        _ = try root["Id"]?.text()
+        _ = try root["Id"]?.asString()
         let hasVariables = try Self.hasVariables(version: root["Version"])
         var statements: [Statement] = []
         var sids: Set<[UInt8]> = []
-        for element in try root.required("Statement").oneOrMore() {
+        for element in try root.requireMember("Statement").asNonEmptyList() {
             let statement = try Statement(element, kind: kind, hasVariables: hasVariables)
             if let sid = statement.sid, !sids.insert(Array(sid.utf8)).inserted {
                 throw element.makeError("the Sid \"\(sid)\" is used twice; give each its own")
@@ -36,7 +36,7 @@ public struct Policy: Sendable {
     /// literally.
     private static func hasVariables(version: PolicyElement?) throws(PolicyError) -> Bool {
         guard let version else { return false }
-        switch try version.text() {
+        switch try version.asString() {
         case "2012-10-17": return true
         case "2008-10-17": return false
         default: throw version.makeError("must be \"2012-10-17\" or \"2008-10-17\"")

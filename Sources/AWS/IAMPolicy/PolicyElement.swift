@@ -16,10 +16,10 @@ struct PolicyElement {
     }
 
     subscript(name: String) -> PolicyElement? {
-        self.value.members?.first { $0.name.equalsBytes(of: name) }.map(self.element(of:))
+        self.value.members?.first { $0.name.equalsBytes(of: name) }.map(self.childElement(of:))
     }
 
-    func required(_ name: String) throws(PolicyError) -> PolicyElement {
+    func requireMember(_ name: String) throws(PolicyError) -> PolicyElement {
         guard let element = self[name] else { throw self.makeError("needs \(name)") }
         return element
     }
@@ -42,7 +42,7 @@ struct PolicyElement {
         for member in members where !seen.insert(Array(member.name.utf8)).inserted {
             throw self.makeError("has \(member.name) twice; join the two")
         }
-        return members.map { ($0.name, self.element(of: $0)) }
+        return members.map { ($0.name, self.childElement(of: $0)) }
     }
 
     func expectMembers(among known: [String]) throws(PolicyError) {
@@ -52,19 +52,19 @@ struct PolicyElement {
     }
 
     /// Returns a list's elements; the policy language allows a single element without brackets.
-    func oneOrMore() throws(PolicyError) -> [PolicyElement] {
+    func asNonEmptyList() throws(PolicyError) -> [PolicyElement] {
         guard let values = self.value.array else { return [self] }
         guard !values.isEmpty else { throw self.makeError("is empty; list at least one") }
         return values.enumerated().map { PolicyElement($1, at: "\(self.path)[\($0)]") }
     }
 
-    func text() throws(PolicyError) -> String {
+    func asString() throws(PolicyError) -> String {
         guard let text = self.value.string else { throw self.makeError("must be a string") }
         return text
     }
 
     /// The value of a condition, where quotes around numbers and Booleans are optional.
-    func scalar() throws(PolicyError) -> String {
+    func asScalarText() throws(PolicyError) -> String {
         switch self.value {
         case .string(let text), .number(let text): return text
         case .bool(let value): return String(value)
@@ -72,7 +72,7 @@ struct PolicyElement {
         }
     }
 
-    private func element(of member: JSONValue.Member) -> PolicyElement {
+    private func childElement(of member: JSONValue.Member) -> PolicyElement {
         PolicyElement(member.value, at: self.path.isEmpty ? member.name : "\(self.path).\(member.name)")
     }
 }

@@ -10,7 +10,7 @@ final class PrincipalQuery: Sendable {
         self.hasBoundary = permissions.boundary != nil
     }
 
-    fileprivate func value(of builtIn: ContextKey.BuiltIn, _ key: ContextKey) -> String? {
+    fileprivate func builtInValue(of builtIn: ContextKey.BuiltIn, key: ContextKey) -> String? {
         switch builtIn {
         case .username: return self.principal.kind == .user ? self.principal.name : nil
         case .userID: return self.principal.id
@@ -54,7 +54,7 @@ final class PolicyEvaluationScope {
         guard !self.budget.isOverdrawn else { return [] }
         if let builtIn = key.builtIn {
             self.budget.spend(PolicyEvaluationBudget.conversion * (1 + self.subject.principal.tags.count))
-            return self.subject.value(of: builtIn, key).map { [$0] } ?? []
+            return self.subject.builtInValue(of: builtIn, key: key).map { [$0] } ?? []
         }
         self.lookupCount += 1
         guard self.lookupCount > Self.uncachedLookupsMax else { return self.lookUpInContext(key) }
@@ -67,7 +67,7 @@ final class PolicyEvaluationScope {
     }
 
     /// Returns a key's value, or nil unless it has exactly one.
-    func value(of key: ContextKey) -> String? {
+    func singleValue(of key: ContextKey) -> String? {
         let values = self.values(of: key)
         return values.count == 1 ? values[0] : nil
     }

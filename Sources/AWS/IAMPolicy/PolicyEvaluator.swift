@@ -5,7 +5,7 @@
 /// request; across accounts, both must. Boundaries and session policies limit every grant, except
 /// one that a same-account resource makes directly to the caller.
 public enum PolicyEvaluator {
-    public static func decide(
+    public static func authorize(
         _ query: PolicyQuery,
         for principal: Principal,
         _ permissions: Permissions,
@@ -14,7 +14,7 @@ public enum PolicyEvaluator {
     ) -> PolicyDecision {
         var budget = PolicyEvaluationBudget()
         return MatchingStatements(query, for: principal, permissions, resourcePolicy: resourcePolicy)
-            .decide(context: context, &budget)
+            .authorize(context: context, &budget)
     }
 }
 

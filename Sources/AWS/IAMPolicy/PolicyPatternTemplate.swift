@@ -28,7 +28,7 @@ struct PolicyPatternTemplate: Sendable {
                 self.append(wildcards ? PolicyWildcardPattern.token(of: byte) : PolicyWildcardPattern.Token(byte))
                 continue
             }
-            guard let end = Self.closingBrace(in: rest) else {
+            guard let end = Self.findClosingBrace(in: rest) else {
                 throw element.makeError("a variable is not closed; write ${key}, or ${$} for a dollar")
             }
             let inside = rest[..<end].dropFirst()
@@ -45,12 +45,12 @@ struct PolicyPatternTemplate: Sendable {
 
     /// Expands the variables, or returns nil if one has no value; a multivalued key counts as
     /// having none.
-    func pattern(in scope: PolicyEvaluationScope) -> PolicyWildcardPattern? {
+    func expandedPattern(in scope: PolicyEvaluationScope) -> PolicyWildcardPattern? {
         guard !self.variables.isEmpty else { return self.head }
         var pattern = self.head
         scope.budget.spend(pattern.tokens.count)
         for variable in self.variables {
-            guard let value = scope.value(of: variable.key) ?? variable.fallback else {
+            guard let value = scope.singleValue(of: variable.key) ?? variable.fallback else {
                 return nil
             }
             scope.budget.spend(value.utf8.count + variable.tail.tokens.count)
@@ -63,7 +63,7 @@ struct PolicyPatternTemplate: Sendable {
 
     /// Returns a copy with all variables permanently substituted.
     func substituted(in scope: PolicyEvaluationScope) -> PolicyPatternTemplate? {
-        guard let pattern = self.pattern(in: scope) else { return nil }
+        guard let pattern = self.expandedPattern(in: scope) else { return nil }
         var filled = self
         (filled.head, filled.variables) = (pattern, [])
         return filled
@@ -78,7 +78,7 @@ struct PolicyPatternTemplate: Sendable {
     }
 
     /// Finds a variable's closing brace, ignoring braces inside a quoted default.
-    private static func closingBrace(in bytes: ArraySlice<UInt8>) -> Int? {
+    private static func findClosingBrace(in bytes: ArraySlice<UInt8>) -> Int? {
         var isQuoted = false
         return bytes.firstIndex { byte in
             if byte == UInt8(ascii: "'") { isQuoted.toggle() }
@@ -88,17 +88,17 @@ struct PolicyPatternTemplate: Sendable {
 
     private static func parseVariable(_ inside: ArraySlice<UInt8>) -> Variable? {
         let name = inside.prefix { $0 != UInt8(ascii: ",") }
-        guard !Self.trimmed(name).isEmpty else { return nil }
-        let key = ContextKey(String(decoding: Self.trimmed(name), as: UTF8.self))
+        guard !Self.trimmingSpaces(name).isEmpty else { return nil }
+        let key = ContextKey(String(decoding: Self.trimmingSpaces(name), as: UTF8.self))
         guard name.count < inside.count else { return Variable(key: key, fallback: nil) }
-        let quoted = Self.trimmed(inside.dropFirst(name.count + 1))
+        let quoted = Self.trimmingSpaces(inside.dropFirst(name.count + 1))
         let quote = UInt8(ascii: "'")
         guard quoted.count >= 2, quoted.first == quote, quoted.last == quote else { return nil }
         let fallback = String(decoding: quoted.dropFirst().dropLast(), as: UTF8.self)
         return Variable(key: key, fallback: fallback)
     }
 
-    private static func trimmed(_ bytes: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
+    private static func trimmingSpaces(_ bytes: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
         var bytes = bytes.drop { $0 == UInt8(ascii: " ") }
         while bytes.last == UInt8(ascii: " ") { bytes.removeLast() }
         return bytes

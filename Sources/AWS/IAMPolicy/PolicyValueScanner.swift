@@ -12,26 +12,26 @@ struct PolicyValueScanner {
         return true
     }
 
-    mutating func digits() -> [UInt8] {
+    mutating func readDigits() -> [UInt8] {
         let digits = Array(self.rest.prefix(while: \.isDigit))
         self.rest.removeFirst(digits.count)
         return digits
     }
 
-    mutating func number(digits count: Int, in range: ClosedRange<Int>) -> Int? {
-        let digits = self.digits()
+    mutating func readNumber(digits count: Int, in range: ClosedRange<Int>) -> Int? {
+        let digits = self.readDigits()
         guard digits.count == count else { return nil }
-        let value = Self.value(of: digits[...])
+        let value = Self.parseInteger(digits[...])
         return range.contains(value) ? value : nil
     }
 
-    mutating func remainder() -> String {
+    mutating func readRemainder() -> String {
         defer { self.rest = self.rest.suffix(0) }
         return String(decoding: self.rest, as: UTF8.self)
     }
 
     /// Converts digits to an integer; the caller must ensure that it cannot overflow.
-    static func value(of digits: ArraySlice<UInt8>) -> Int {
+    static func parseInteger(_ digits: ArraySlice<UInt8>) -> Int {
         digits.reduce(0) { $0 * 10 + Int($1 - UInt8(ascii: "0")) }
     }
 }

@@ -34,7 +34,7 @@ struct PolicyWildcardPattern: Sendable {
     }
 
     func matches(_ text: Bytes, lowercasing: Bool = false, _ budget: inout PolicyEvaluationBudget) -> Bool {
-        self.matches(self.tokens.indices, text, lowercasing: lowercasing, &budget)
+        self.matchesTokens(in: self.tokens.indices, against: text, lowercasing: lowercasing, budget: &budget)
     }
 
     /// Matches each of an ARN's six parts separately, so that no wildcard spans two parts.
@@ -50,25 +50,25 @@ struct PolicyWildcardPattern: Sendable {
             var end = start
             while end < self.tokens.count, self.tokens[end] != Self.colon { end += 1 }
             guard end < self.tokens.count else {
-                return self.tokens.last == Self.anyRun && self.matches(start..<end, rest, &budget)
+                return self.tokens.last == Self.anyRun && self.matchesTokens(in: start..<end, against: rest, budget: &budget)
             }
             guard let colon = rest.firstIndex(of: UInt8(ascii: ":")),
-                self.matches(start..<end, Bytes(rebasing: rest[..<colon]), &budget)
+                self.matchesTokens(in: start..<end, against: Bytes(rebasing: rest[..<colon]), budget: &budget)
             else { return false }
             start = end + 1
             rest = Bytes(rebasing: rest[(colon + 1)...])
         }
-        return self.matches(start..<self.tokens.count, rest, &budget)
+        return self.matchesTokens(in: start..<self.tokens.count, against: rest, budget: &budget)
     }
 
     /// Matches a token range in at most tokens × bytes steps.
     ///
     /// It backtracks only to the latest `*`, which can absorb anything that an earlier one could.
-    private func matches(
-        _ range: Range<Int>,
-        _ text: Bytes,
+    private func matchesTokens(
+        in range: Range<Int>,
+        against text: Bytes,
         lowercasing: Bool = false,
-        _ budget: inout PolicyEvaluationBudget
+        budget: inout PolicyEvaluationBudget
     ) -> Bool {
         let left = budget.remaining
         var steps = PolicyEvaluationBudget.comparison

@@ -39,7 +39,7 @@ public struct Principal: Equatable, Sendable {
             name: name,
             role: nil,
             arn: arn,
-            id: "AIDA" + Self.uniquePart(of: arn),
+            id: "AIDA" + Self.deriveUniqueID(from: arn),
             tags: tags,
             roleARN: nil
         )
@@ -58,18 +58,18 @@ public struct Principal: Equatable, Sendable {
             name: name,
             role: role,
             arn: "arn:aws:sts::\(account):assumed-role/\(role)/\(name)",
-            id: "AROA\(Self.uniquePart(of: roleARN)):\(name)",
+            id: "AROA\(Self.deriveUniqueID(from: roleARN)):\(name)",
             tags: tags,
             roleARN: roleARN
         )
     }
 
     /// Derives 17 Base32 characters from an ARN, in the format of IAM's unique IDs.
-    private static func uniquePart(of arn: String) -> String {
+    private static func deriveUniqueID(from arn: String) -> String {
         let alphabet = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZ234567".utf8)
         var random = SplitMix64(seed: XXHash64.hash(Array(arn.utf8)))
         return String(
-            decoding: (0..<17).map { _ in alphabet[Int(random.below(32))] },
+            decoding: (0..<17).map { _ in alphabet[Int(random.next(below: 32))] },
             as: UTF8.self
         )
     }

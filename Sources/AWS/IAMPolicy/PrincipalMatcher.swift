@@ -33,10 +33,10 @@ struct PrincipalMatcher: Sendable {
         }
         try element.expectMembers(among: ["AWS", "Service", "Federated", "CanonicalUser"])
         for (kind, names) in try element.members() {
-            for name in try names.oneOrMore() {
-                let text = try name.text()
+            for name in try names.asNonEmptyList() {
+                let text = try name.asString()
                 // Callers are always of the `AWS` kind.
-                if kind == "AWS" { try self.add(text, at: name) }
+                if kind == "AWS" { try self.addPrincipal(text, at: name) }
             }
         }
     }
@@ -59,7 +59,7 @@ struct PrincipalMatcher: Sendable {
 
     private func containsARN(_ arn: String) -> Bool { self.arns.contains { $0.equalsBytes(of: arn) } }
 
-    private mutating func add(_ text: String, at element: PolicyElement) throws(PolicyError) {
+    private mutating func addPrincipal(_ text: String, at element: PolicyElement) throws(PolicyError) {
         if text == "*" {
             self.isEveryone = true
             return
@@ -67,9 +67,9 @@ struct PrincipalMatcher: Sendable {
         guard !text.utf8.contains(where: "*?".utf8.contains) else {
             throw element.makeError("a wildcard cannot be part of a principal; name it, or write \"*\"")
         }
-        if Self.isAccount(text[...]) { return self.accounts.append(text) }
+        if Self.isAccountID(text[...]) { return self.accounts.append(text) }
         let parts = text.split(separator: ":", maxSplits: 5, omittingEmptySubsequences: false)
-        if parts.count == 6, parts[0] == "arn", parts[3].isEmpty, Self.isAccount(parts[4]) {
+        if parts.count == 6, parts[0] == "arn", parts[3].isEmpty, Self.isAccountID(parts[4]) {
             let path = parts[5].split(separator: "/")
             switch (parts[2], path.first ?? "", path.count) {
             case ("iam", "root", 1):
@@ -85,7 +85,7 @@ struct PrincipalMatcher: Sendable {
         )
     }
 
-    private static func isAccount(_ text: Substring) -> Bool {
+    private static func isAccountID(_ text: Substring) -> Bool {
         text.utf8.count == 12 && text.utf8.allSatisfy(\.isDigit)
     }
 }

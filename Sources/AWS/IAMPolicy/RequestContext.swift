@@ -7,7 +7,7 @@ public protocol RequestContext {
 }
 
 /// A request context with a fixed set of keys.
-public struct FixedContext: RequestContext, Sendable {
+public struct StaticRequestContext: RequestContext, Sendable {
     private let entries: [(key: ContextKey, values: [String])]
 
     public init(_ entries: [(key: String, values: [String])]) {

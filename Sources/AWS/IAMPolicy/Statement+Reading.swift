@@ -7,15 +7,15 @@ extension Statement {
     init(_ element: PolicyElement, kind: Policy.Kind, hasVariables: Bool) throws(PolicyError) {
         try element.expectMembers(among: Self.elements)
         self.sid = try Self.parseSid(element["Sid"], kind: kind)
-        self.denies = try Self.denies(effect: element.required("Effect"))
+        self.denies = try Self.isDenyEffect(element.requireMember("Effect"))
         self.principals = try Self.parsePrincipals(of: element, kind: kind)
 
         let actions = try element.negatableMember("Action")
-        self.actions = try actions.element.oneOrMore().map(Self.parseAction)
+        self.actions = try actions.element.asNonEmptyList().map(Self.parseAction)
         self.excludesActions = actions.isNegated
 
         let resources = try element.negatableMember("Resource")
-        self.resources = try resources.element.oneOrMore().map { (resource) throws(PolicyError) in
+        self.resources = try resources.element.asNonEmptyList().map { (resource) throws(PolicyError) in
             try Self.parseResource(resource, hasVariables: hasVariables)
         }
         self.excludesResources = resources.isNegated
@@ -35,15 +35,15 @@ extension Statement {
     /// Parses a Sid, treating the empty string that tools write by default as absent.
     private static func parseSid(_ element: PolicyElement?, kind: Policy.Kind) throws(PolicyError) -> String? {
         guard let element else { return nil }
-        let sid = try element.text()
+        let sid = try element.asString()
         guard kind == .resource || sid.utf8.allSatisfy(\.isAlphanumeric) else {
             throw element.makeError("may have only the letters A to Z, a to z and digits")
         }
         return sid.isEmpty ? nil : sid
     }
 
-    private static func denies(effect: PolicyElement) throws(PolicyError) -> Bool {
-        switch try effect.text() {
+    private static func isDenyEffect(_ effect: PolicyElement) throws(PolicyError) -> Bool {
+        switch try effect.asString() {
         case "Allow": return false
         case "Deny": return true
         default: throw effect.makeError("must be \"Allow\" or \"Deny\"")
@@ -67,7 +67,7 @@ extension Statement {
     }
 
     private static func parseAction(_ element: PolicyElement) throws(PolicyError) -> PolicyWildcardPattern {
-        let text = try element.text()
+        let text = try element.asString()
         let parts = text.utf8.split(separator: UInt8(ascii: ":"), omittingEmptySubsequences: false)
         let isAction =
             parts.count == 2 && !parts[0].isEmpty && !parts[1].isEmpty
@@ -85,7 +85,7 @@ extension Statement {
         _ element: PolicyElement,
         hasVariables: Bool
     ) throws(PolicyError) -> PolicyPatternTemplate {
-        var text = try element.text()
+        var text = try element.asString()
         guard text == "*" || text.utf8.starts(with: "arn:".utf8) else {
             throw element.makeError(
                 "must be \"*\" or an ARN, such as \"arn:aws:dynamodb:*:*:table/Orders\""

@@ -1,7 +1,7 @@
 /// One rule of a policy: it allows or denies where all of its parts match.
 struct Statement: Sendable {
     /// The result of matching a statement: success, or the first element that does not match.
-    enum Match {
+    enum MatchResult {
         case applies(to: PrincipalMatcher.MatchLevel)
         case otherAction
         case otherResource
@@ -21,7 +21,7 @@ struct Statement: Sendable {
     let conditions: [Condition]
 
     /// Matches the statement, testing conditions last because they make the context compute keys.
-    func match(_ scope: PolicyEvaluationScope) -> Match {
+    func match(_ scope: PolicyEvaluationScope) -> MatchResult {
         guard self.matchesAction(in: scope) else { return .otherAction }
         guard self.matchesResource(in: scope) else { return .otherResource }
         guard let matchLevel = self.matchPrincipal(in: scope) else { return .otherPrincipal }
@@ -42,7 +42,7 @@ struct Statement: Sendable {
         self.excludesResources
             != scope.subject.query.resource.withBytes { bytes in
                 self.resources.contains {
-                    $0.pattern(in: scope)?.matches(arn: bytes, &scope.budget) ?? false
+                    $0.expandedPattern(in: scope)?.matches(arn: bytes, &scope.budget) ?? false
                 }
             }
     }

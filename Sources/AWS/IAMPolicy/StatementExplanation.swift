@@ -21,23 +21,23 @@ extension PolicyEvaluator {
     ) -> [StatementExplanation] {
         let permissions = permissions.effective(for: principal)
         let scope = PolicyEvaluationScope(PrincipalQuery(query, for: principal, permissions), context: context)
-        var explanations = permissions.identity.flatMap { $0.explanations(as: .identity, scope) }
-        explanations += resourcePolicy?.explanations(as: .resource, scope) ?? []
-        explanations += permissions.boundary?.explanations(as: .boundary, scope) ?? []
-        explanations += permissions.session.flatMap { $0.explanations(as: .session, scope) }
+        var explanations = permissions.identity.flatMap { $0.explainStatements(as: .identity, scope) }
+        explanations += resourcePolicy?.explainStatements(as: .resource, scope) ?? []
+        explanations += permissions.boundary?.explainStatements(as: .boundary, scope) ?? []
+        explanations += permissions.session.flatMap { $0.explainStatements(as: .session, scope) }
         return explanations
     }
 }
 
 extension Policy {
-    fileprivate func explanations(
+    fileprivate func explainStatements(
         as type: PolicyDecision.PolicyType,
         _ scope: PolicyEvaluationScope
     ) -> [StatementExplanation] {
         self.statements.enumerated().compactMap { index, statement in
             let match = statement.match(scope)
             let applies = if case .applies = match { true } else { false }
-            let reason = statement.reason(for: match, scope)
+            let reason = statement.explainMatch(match, in: scope)
             guard !scope.budget.isOverdrawn else { return nil }
             return StatementExplanation(
                 statement: self.location(ofStatement: index, as: type),
@@ -50,7 +50,7 @@ extension Policy {
 }
 
 extension Statement {
-    fileprivate func reason(for match: Match, _ scope: PolicyEvaluationScope) -> String {
+    fileprivate func explainMatch(_ match: MatchResult, in scope: PolicyEvaluationScope) -> String {
         let (action, resource) = (scope.subject.query.action, scope.subject.query.resource)
         switch match {
         case .otherAction where self.excludesActions:
@@ -60,7 +60,7 @@ extension Statement {
         case .otherResource where self.excludesResources:
             return "its NotResource leaves out \(resource)"
         case .otherResource:
-            let listed = self.resources.map { $0.text(in: scope) }.joined(separator: ", ")
+            let listed = self.resources.map { $0.displayText(in: scope) }.joined(separator: ", ")
             return "its resources [\(listed)] do not include \(resource)"
         case .otherPrincipal:
             return "its principals do not include \(scope.subject.principal.arn)"
@@ -80,7 +80,7 @@ extension Statement {
 }
 
 extension PolicyPatternTemplate {
-    func text(in scope: PolicyEvaluationScope) -> String {
-        self.pattern(in: scope)?.text ?? "\(self.written) (a variable has no value)"
+    func displayText(in scope: PolicyEvaluationScope) -> String {
+        self.expandedPattern(in: scope)?.text ?? "\(self.written) (a variable has no value)"
     }
 }

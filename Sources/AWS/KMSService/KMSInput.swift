@@ -21,48 +21,48 @@ struct KMSInput: ServiceInput {
 
     init(_ json: JSONValue) { self.json = json }
 
-    func rejection(of name: String, _ violation: InputViolation) -> ServiceFailure {
+    func validationError(for name: String, _ violation: InputViolation) -> ServiceFailure {
         switch violation {
-        case .absent: .constraint(nil, name, "not be null")
+        case .absent: .constraintViolation(value: nil, path: name, rule: "not be null")
         case .wrongType(let kind): ServiceFailure("SerializationException", "\(name) must be \(kind).")
-        case .length(let text, let rule): .constraint(String(text.prefix(100)), name, rule)
+        case .length(let text, let rule): .constraintViolation(value: String(text.prefix(100)), path: name, rule: rule)
         }
     }
 
-    func required(_ name: String, _ length: ClosedRange<Int> = 1...2_048) throws(ServiceFailure)
+    func requireString(_ name: String, _ length: ClosedRange<Int> = 1...2_048) throws(ServiceFailure)
         -> String
     {
-        try self.require(name, try self.text(name, length))
+        try self.require(name, try self.readString(name, length: length))
     }
 
-    func integer(_ name: String, in range: ClosedRange<Int>) throws(ServiceFailure) -> Int? {
-        guard let number = try self.value(name, as: "an integer", { $0.int }) else { return nil }
+    func readInteger(_ name: String, in range: ClosedRange<Int>) throws(ServiceFailure) -> Int? {
+        guard let number = try self.readMember(name, as: "an integer", { $0.int }) else { return nil }
         guard range.contains(number) else {
             let rule = "have value between \(range.lowerBound) and \(range.upperBound)"
-            throw .constraint(String(number), name, rule)
+            throw .constraintViolation(value: String(number), path: name, rule: rule)
         }
         return number
     }
 
-    func list(_ name: String) throws(ServiceFailure) -> [JSONValue]? {
-        try self.value(name, as: "a list") { $0.array }
+    func readList(_ name: String) throws(ServiceFailure) -> [JSONValue]? {
+        try self.readMember(name, as: "a list") { $0.array }
     }
 
     /// Returns a page of a list operation; `all` must be sorted by its `key` member.
-    func page(_ name: String, _ all: [JSONValue], by key: String) throws(ServiceFailure)
+    func paginatedResponse(_ name: String, _ all: [JSONValue], by key: String) throws(ServiceFailure)
         -> JSONValue
     {
-        let size = try self.integer("Limit", in: 1...1_000) ?? 100
-        let marker = try self.text("Marker", 1...1_024)
-        let page = ServicePage(of: all, after: marker, size: size) { $0[key]?.string ?? "" }
+        let size = try self.readInteger("Limit", in: 1...1_000) ?? 100
+        let marker = try self.readString("Marker", length: 1...1_024)
+        let page = PaginatedList(of: all, after: marker, size: size) { $0[key]?.string ?? "" }
         guard let page else { throw ServiceFailure("InvalidMarkerException", "Invalid marker") }
         let response: JSONValue = ["Truncated": .bool(page.token != nil)]
-        return response.adding(page.json(name, token: "NextMarker") { $0 })
+        return response.addingMembers(page.renderResponse(name, token: "NextMarker") { $0 })
     }
 }
 
 extension ServiceFailure {
-    static func unsupported(_ message: String) -> ServiceFailure {
+    static func unsupportedOperation(_ message: String) -> ServiceFailure {
         ServiceFailure("UnsupportedOperationException", message)
     }
 

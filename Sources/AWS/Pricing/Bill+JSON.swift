@@ -4,7 +4,7 @@ public import JSON
 extension Bill {
     public var json: JSONValue {
         [
-            "hoursAMonth": .quantity(MonthlyCostModel.hours),
+            "hoursAMonth": .roundedNumber(MonthlyCostModel.hours),
             "prices": .array(
                 self.origins.map { ["date": .string($0.date), "source": .string($0.source)] }
             ),
@@ -24,8 +24,8 @@ extension TableBill {
         }
         let breakEvens = self.breakEvens.map { point -> JSONValue in
             [
-                "plan": .string(point.plan.rawValue), "utilisation": .quantity(point.utilisation),
-                "cheaperFrom": .quantity(point.threshold),
+                "plan": .string(point.plan.rawValue), "utilisation": .roundedNumber(point.utilisation),
+                "cheaperFrom": .roundedNumber(point.threshold),
                 "cheaperFromUnitsPerSecond": point.rate?.json ?? .null,
                 "isCheaper": .bool(point.isCheaper), "isExceeded": .bool(point.isExceeded),
             ]
@@ -34,7 +34,7 @@ extension TableBill {
             "table": .string(self.name), "plan": .string(self.plan.rawValue),
             "total": self.total.json, "lines": .array(self.lines.map(\.json)),
             "alternatives": .array(alternatives), "breakEven": .array(breakEvens),
-            "infrequentAccessFromGB": self.infrequentAccessBreakEven.map { .quantity($0) } ?? .null,
+            "infrequentAccessFromGB": self.infrequentAccessBreakEven.map { .roundedNumber($0) } ?? .null,
         ]
     }
 }
@@ -46,13 +46,13 @@ extension CacheBill {
             "nodes": .integer(self.nodes), "nodeType": .string(Self.nodeType),
             "cost": self.cost.json, "saved": self.isAssumed ? .null : self.saved.json,
             "savedAtMost": self.savedAtMost.json,
-            "paysFromUnitsPerSecond": self.breakEvenRate.map { .quantity($0) } ?? .null,
-            "paysFromShare": self.breakEvenHitRatio.map { .quantity($0) } ?? .null,
+            "paysFromUnitsPerSecond": self.breakEvenRate.map { .roundedNumber($0) } ?? .null,
+            "paysFromShare": self.breakEvenHitRatio.map { .roundedNumber($0) } ?? .null,
         ]
     }
 }
 
-extension Bill.Line {
+extension Bill.LineItem {
     fileprivate var json: JSONValue {
         [
             "region": .string(self.resource.name.region),
@@ -71,8 +71,8 @@ extension CostAmount {
     /// The amount as JSON, where `dollars` is null if incomplete so that it is not mistaken for a
     /// total.
     fileprivate var json: JSONValue {
-        var json: JSONValue = ["dollars": self.isComplete ? .quantity(self.dollars) : .null]
-        if !self.isComplete { json["atLeast"] = .quantity(self.dollars) }
+        var json: JSONValue = ["dollars": self.isComplete ? .roundedNumber(self.dollars) : .null]
+        if !self.isComplete { json["atLeast"] = .roundedNumber(self.dollars) }
         if !self.unpriced.isEmpty {
             json["unpriced"] = .array(self.unpriced.sorted().map { .string($0) })
         }

@@ -1,7 +1,7 @@
 /// The monthly cost of sustaining the observed usage.
 public struct Bill: Sendable {
     /// The cost of one resource.
-    public struct Line: Sendable {
+    public struct LineItem: Sendable {
         public var resource: BilledResource
         /// The average units per second after scaling, or nil if nothing was observed.
         public var average: Throughput?
@@ -18,7 +18,7 @@ public struct Bill: Sendable {
     }
 
     public let observation: UsageObservation
-    public let origins: [PriceList.Origin]
+    public let origins: [PriceList.PriceSource]
     /// The table bills, sorted by name.
     public let tables: [TableBill]
     /// The DAX estimates for regions that have a cache or reads, sorted by region.
@@ -77,7 +77,7 @@ struct MonthlyCostModel {
         self.scaleFactor = observation.scaleFactor
     }
 
-    func average(of usage: UsageObservation.ResourceUsage) -> Throughput {
+    func averageRate(of usage: UsageObservation.ResourceUsage) -> Throughput {
         usage.traffic.units * (self.rate * self.scaleFactor)
     }
 
@@ -87,34 +87,34 @@ struct MonthlyCostModel {
     }
 
     /// Returns the provisioned capacity under a plan, or nil for on-demand mode.
-    func capacity(of usage: UsageObservation.ResourceUsage, _ plan: CapacityPlan) -> Throughput? {
+    func provisionedCapacity(of usage: UsageObservation.ResourceUsage, _ plan: CapacityPlan) -> Throughput? {
         // Round up, tolerating floating-point sums that are slightly above an integer.
-        func wholeUnits(_ peak: Double) -> Double { max(1, (peak * self.scaleFactor - 1e-6).rounded(.up)) }
+        func roundedUpUnits(_ peak: Double) -> Double { max(1, (peak * self.scaleFactor - 1e-6).rounded(.up)) }
         switch plan {
         case .onDemand: return nil
         case .provisionedAsSet: return usage.resource.provisioned
         case .provisionedForPeak:
             // The peak average understates a resource that existed for less than the averaging
             // window.
-            let presence = usage.resource.presence
+            let presence = usage.resource.billedFraction
             let isBrief = presence > 0 && presence < 1
             let meanwhile = usage.traffic.units * (isBrief ? self.rate / presence : 0)
             return Throughput(
-                reads: wholeUnits(max(usage.peak.reads, meanwhile.reads)),
-                writes: wholeUnits(max(usage.peak.writes, meanwhile.writes))
+                reads: roundedUpUnits(max(usage.peak.reads, meanwhile.reads)),
+                writes: roundedUpUnits(max(usage.peak.writes, meanwhile.writes))
             )
         }
     }
 
-    func line(_ usage: UsageObservation.ResourceUsage, _ plan: CapacityPlan, _ tableClass: StorageClass) -> Bill.Line {
+    func makeLineItem(for usage: UsageObservation.ResourceUsage, plan: CapacityPlan, tableClass: StorageClass) -> Bill.LineItem {
         let resource = usage.resource
         let region = resource.name.region
-        var line = Bill.Line(resource: resource)
+        var line = Bill.LineItem(resource: resource)
         var (reads, writes) =
-            self.capacity(of: usage, plan).map { self.provisionedCost($0, resource, tableClass) }
-            ?? self.onDemandCost(self.average(of: usage), resource, tableClass)
+            self.provisionedCapacity(of: usage, plan).map { self.provisionedCost($0, resource, tableClass) }
+            ?? self.onDemandCost(self.averageRate(of: usage), resource, tableClass)
         if !self.hasNoData {
-            (line.average, line.peak) = (self.average(of: usage), usage.peak * self.scaleFactor)
+            (line.average, line.peak) = (self.averageRate(of: usage), usage.peak * self.scaleFactor)
         } else if plan != .provisionedAsSet || resource.provisioned == nil {
             (reads.hasUnknownQuantity, writes.hasUnknownQuantity) = (true, true)
         }
@@ -139,22 +139,22 @@ struct MonthlyCostModel {
     func onDemandCost(_ rate: Throughput, _ resource: BilledResource, _ tableClass: StorageClass)
         -> (reads: CostAmount, writes: CostAmount)
     {
-        let write: Charge = resource.isReplicated ? .replicatedWrites : .writes
+        let write: BillingDimension = resource.isReplicated ? .replicatedWrites : .writes
         return self.cost(of: rate * (Self.seconds / 1e6), read: .reads, write: write, resource: resource, tableClass: tableClass)
     }
 
     private func provisionedCost(_ units: Throughput, _ resource: BilledResource, _ tableClass: StorageClass)
         -> (reads: CostAmount, writes: CostAmount)
     {
-        let write: Charge = resource.isReplicated ? .replicatedWriteCapacity : .writeCapacity
-        let hours = Self.hours * resource.presence
+        let write: BillingDimension = resource.isReplicated ? .replicatedWriteCapacity : .writeCapacity
+        let hours = Self.hours * resource.billedFraction
         return self.cost(of: units * hours, read: .readCapacity, write: write, resource: resource, tableClass: tableClass)
     }
 
     private func cost(
         of quantity: Throughput,
-        read: Charge,
-        write: Charge,
+        read: BillingDimension,
+        write: BillingDimension,
         resource: BilledResource,
         tableClass: StorageClass
     ) -> (reads: CostAmount, writes: CostAmount) {

@@ -31,20 +31,20 @@ public struct CacheBill: Sendable {
     init(in region: String, _ observation: UsageObservation, _ month: MonthlyCostModel) {
         let uses = observation.uses.filter { $0.resource.name.region == region }
         let clusters = observation.caches.filter { $0.region == region }
-        func price(_ rate: Double, _ tableClass: StorageClass) -> CostAmount {
+        func monthlyReadCost(_ rate: Double, _ tableClass: StorageClass) -> CostAmount {
             month.prices.cost(of: rate * MonthlyCostModel.seconds / 1e6, .reads, tableClass, in: region)
         }
-        func all(_ use: UsageObservation.ResourceUsage) -> Double {
-            month.cachedReadRate(of: use) + month.average(of: use).reads
+        func totalReadRate(_ use: UsageObservation.ResourceUsage) -> Double {
+            month.cachedReadRate(of: use) + month.averageRate(of: use).reads
         }
         let nodes = clusters.isEmpty ? Self.assumedNodes : clusters.reduce(0) { $0 + $1.nodes }
         let cost = month.prices.cost(of: Double(nodes) * MonthlyCostModel.hours, .cacheNode, in: region)
-        let units = uses.reduce(0) { $0 + all($1) }
-        var saved = uses.sum { price(month.cachedReadRate(of: $0), $0.resource.tableClass) }
-        var most = uses.sum { price(all($0), $0.resource.tableClass) }
+        let units = uses.reduce(0) { $0 + totalReadRate($1) }
+        var saved = uses.sum { monthlyReadCost(month.cachedReadRate(of: $0), $0.resource.tableClass) }
+        var most = uses.sum { monthlyReadCost(totalReadRate($0), $0.resource.tableClass) }
         (saved.hasUnknownQuantity, most.hasUnknownQuantity) = (observation.hasNoData, observation.hasNoData)
         // Price reads at the observed mix of table classes, if there were any.
-        let (worth, rate) = units > 0 ? (most, units) : (price(1, .standard), 1)
+        let (worth, rate) = units > 0 ? (most, units) : (monthlyReadCost(1, .standard), 1)
         self.region = region
         self.isAssumed = clusters.isEmpty
         self.nodes = nodes

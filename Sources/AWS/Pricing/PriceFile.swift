@@ -26,21 +26,21 @@ extension PriceList {
         guard let date = json["date"]?.string, let source = json["source"]?.string,
             let regions = json["regions"]?.members
         else { throw PriceFileError("needs \"date\", \"source\" and \"regions\"") }
-        self.init(origins: [Origin(date: date, source: source)])
+        self.init(origins: [PriceSource(date: date, source: source)])
         for region in regions {
-            for member in try Self.members(of: region) {
+            for member in try Self.requireMembers(of: region) {
                 guard let tableClass = StorageClass(rawValue: member.name) else {
                     try self.addPrice(member, nil, in: region.name)
                     continue
                 }
-                for price in try Self.members(of: member) {
+                for price in try Self.requireMembers(of: member) {
                     try self.addPrice(price, tableClass, in: region.name)
                 }
             }
         }
     }
 
-    private static func members(of member: JSONValue.Member) throws(PriceFileError)
+    private static func requireMembers(of member: JSONValue.Member) throws(PriceFileError)
         -> [JSONValue.Member]
     {
         guard let members = member.value.members else {
@@ -55,7 +55,7 @@ extension PriceList {
         _ tableClass: StorageClass?,
         in region: String
     ) throws(PriceFileError) {
-        let known = Charge.allCases.filter { $0.dependsOnTableClass == (tableClass != nil) }
+        let known = BillingDimension.allCases.filter { $0.dependsOnTableClass == (tableClass != nil) }
         guard let charge = known.first(where: { $0.rawValue == member.name }) else {
             let classes = tableClass == nil ? StorageClass.allCases.map(\.rawValue) : []
             let names = (classes + known.map(\.rawValue)).joined(separator: ", ")
@@ -64,21 +64,21 @@ extension PriceList {
         let recalled = member.value.string.flatMap {
             $0.first == "~" ? String($0.dropFirst()) : nil
         }
-        guard let dollars = Self.price(recalled ?? member.value.numberText) else {
+        guard let dollars = Self.parsePrice(recalled ?? member.value.numberText) else {
             throw PriceFileError("has an invalid price for \"\(member.name)\" in \(region)")
         }
-        self.prices[Item(charge, tableClass ?? .standard, in: region)] =
+        self.prices[PriceKey(charge, tableClass ?? .standard, in: region)] =
             CostAmount(dollars: dollars, isUnchecked: recalled != nil)
     }
 
-    private static func price(_ text: String?) -> Double? {
+    private static func parsePrice(_ text: String?) -> Double? {
         text.flatMap { Double($0) }.flatMap { (0...self.priceMax).contains($0) ? $0 : nil }
     }
 
     // MARK: The AWS Price List
 
-    /// Usage types without region and class, and how many of their units a ``Charge`` is for.
-    private static let usageTypes: [Substring: (charge: Charge, units: Double)] = [
+    /// Usage types without region and class, and how many of their units a ``BillingDimension`` is for.
+    private static let usageTypes: [Substring: (charge: BillingDimension, units: Double)] = [
         "ReadRequestUnits": (.reads, 1e6), "WriteRequestUnits": (.writes, 1e6),
         "ReplWriteRequestUnits": (.replicatedWrites, 1e6),
         "ReadCapacityUnit-Hrs": (.readCapacity, 1), "WriteCapacityUnit-Hrs": (.writeCapacity, 1),
@@ -92,22 +92,22 @@ extension PriceList {
             throw PriceFileError("is not the AmazonDynamoDB offer file")
         }
         let date = json["publicationDate"]?.string?.prefix(10) ?? "an unknown date"
-        self.init(origins: [Origin(date: String(date), source: "the AWS Price List")])
+        self.init(origins: [PriceSource(date: String(date), source: "the AWS Price List")])
         let terms = (json["terms"]?["OnDemand"]?.members ?? []).map { ($0.name, $0.value) }
         let termsBySKU = Dictionary(terms) { first, _ in first }
         for product in json["products"]?.members ?? [] {
             let attributes = product.value["attributes"]
             guard let region = attributes?["regionCode"]?.string,
                 let (type, tableClass) = Self.parseUsageType(attributes?["usagetype"]?.string ?? ""),
-                let dollars = termsBySKU[product.name].flatMap(Self.lastTier)
+                let dollars = termsBySKU[product.name].flatMap(Self.lastTierPrice)
             else { continue }
-            self.prices[Item(type.charge, tableClass, in: region)] =
+            self.prices[PriceKey(type.charge, tableClass, in: region)] =
                 CostAmount(dollars: dollars * type.units)
         }
     }
 
     /// Reads `EUC1-IA-ReadRequestUnits`; us-east-1 has no prefix.
-    private static func parseUsageType(_ type: String) -> ((charge: Charge, units: Double), StorageClass)? {
+    private static func parseUsageType(_ type: String) -> ((charge: BillingDimension, units: Double), StorageClass)? {
         let withoutRegion = type.drop { $0 != "-" }.dropFirst()
         for name in [type[...], withoutRegion] {
             let isInfrequent = name.hasPrefix("IA-")
@@ -120,9 +120,9 @@ extension PriceList {
     }
 
     /// The price beyond the free tier.
-    private static func lastTier(_ terms: JSONValue) -> Double? {
+    private static func lastTierPrice(_ terms: JSONValue) -> Double? {
         let tiers = (terms.members ?? []).flatMap { $0.value["priceDimensions"]?.members ?? [] }
         let last = tiers.first { $0.value["endRange"]?.string == "Inf" }
-        return self.price(last?.value["pricePerUnit"]?["USD"]?.string)
+        return self.parsePrice(last?.value["pricePerUnit"]?["USD"]?.string)
     }
 }

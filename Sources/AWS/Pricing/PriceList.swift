@@ -1,7 +1,7 @@
 import Primitives
 
 /// A billable item of DynamoDB, named as in a price file.
-public enum Charge: String, CaseIterable, Sendable {
+public enum BillingDimension: String, CaseIterable, Sendable {
     case reads = "millionReads"
     case writes = "millionWrites"
     /// Writes to a global table, billed in every region; its index writes are billed as ordinary
@@ -20,7 +20,7 @@ public enum Charge: String, CaseIterable, Sendable {
 
     /// The charge whose price applies by default; replicated and ordinary writes cost the same
     /// since November 2024.
-    fileprivate var fallback: Charge {
+    fileprivate var fallback: BillingDimension {
         self == .replicatedWrites
             ? .writes : self == .replicatedWriteCapacity ? .writeCapacity : self
     }
@@ -36,17 +36,17 @@ public enum StorageClass: String, CaseIterable, Sendable {
 
 /// Prices in US dollars, and where they are from.
 public struct PriceList: Sendable {
-    public struct Origin: Equatable, Sendable {
+    public struct PriceSource: Equatable, Sendable {
         public var date: String
         public var source: String
     }
 
-    struct Item: Hashable {
+    struct PriceKey: Hashable {
         let region: String
-        let charge: Charge
+        let charge: BillingDimension
         let tableClass: StorageClass?
 
-        init(_ charge: Charge, _ tableClass: StorageClass, in region: String) {
+        init(_ charge: BillingDimension, _ tableClass: StorageClass, in region: String) {
             self.region = region
             self.charge = charge
             self.tableClass = charge.dependsOnTableClass ? tableClass : nil
@@ -54,8 +54,8 @@ public struct PriceList: Sendable {
     }
 
     /// The price sources, in order of precedence.
-    public internal(set) var origins: [Origin]
-    var prices: [Item: CostAmount] = [:]
+    public internal(set) var origins: [PriceSource]
+    var prices: [PriceKey: CostAmount] = [:]
 
     /// The prices that ship with Atoll.
     public static let builtIn: PriceList = {
@@ -66,7 +66,7 @@ public struct PriceList: Sendable {
     }()
 
     /// Returns these prices, with any gaps filled from `others`.
-    public func overriding(_ others: PriceList) -> PriceList {
+    public func fillingGaps(from others: PriceList) -> PriceList {
         var list = self
         list.origins += others.origins
         list.prices.merge(others.prices) { own, _ in own }
@@ -76,14 +76,14 @@ public struct PriceList: Sendable {
     /// Returns the cost of a quantity; a zero quantity is free even if the price is unknown.
     public func cost(
         of quantity: Double,
-        _ charge: Charge,
+        _ charge: BillingDimension,
         _ tableClass: StorageClass = .standard,
         in region: String
     ) -> CostAmount {
         guard quantity > 0 else { return .zero }
         let price =
-            self.prices[Item(charge, tableClass, in: region)]
-            ?? self.prices[Item(charge.fallback, tableClass, in: region)]
+            self.prices[PriceKey(charge, tableClass, in: region)]
+            ?? self.prices[PriceKey(charge.fallback, tableClass, in: region)]
         guard var amount = price else { return CostAmount(dollars: 0, unpriced: [region]) }
         amount.dollars *= quantity
         return amount

@@ -2,7 +2,7 @@
 ///
 /// Replicas and indexes share the table's capacity mode.
 public struct TableBill: Sendable {
-    public struct Alternative: Sendable {
+    public struct AlternativePlan: Sendable {
         public var plan: CapacityPlan
         public var tableClass: StorageClass
         public var total: CostAmount
@@ -26,9 +26,9 @@ public struct TableBill: Sendable {
     }
 
     /// The costs under the current settings, by region, with each table before its indexes.
-    public let lines: [Bill.Line]
+    public let lines: [Bill.LineItem]
     public let plan: CapacityPlan
-    public let alternatives: [Alternative]
+    public let alternatives: [AlternativePlan]
     /// The break-even points of the provisioned plans whose prices are all known.
     public let breakEvens: [BreakEven]
     /// The gigabytes per region above which Standard-IA is cheaper, in the current capacity mode.
@@ -43,11 +43,11 @@ public struct TableBill: Sendable {
         let plans = CapacityPlan.allCases.filter { isProvisioned || $0 != .provisionedAsSet }
         let plan: CapacityPlan = isProvisioned ? .provisionedAsSet : .onDemand
         self.plan = plan
-        self.lines = uses.map { month.line($0, plan, $0.resource.tableClass) }
+        self.lines = uses.map { month.makeLineItem(for: $0, plan: plan, tableClass: $0.resource.tableClass) }
         self.alternatives = StorageClass.allCases.flatMap { tableClass in
             plans.map { plan in
-                let total = uses.sum { month.line($0, plan, tableClass).total }
-                return Alternative(plan: plan, tableClass: tableClass, total: total)
+                let total = uses.sum { month.makeLineItem(for: $0, plan: plan, tableClass: tableClass).total }
+                return AlternativePlan(plan: plan, tableClass: tableClass, total: total)
             }
         }
         self.breakEvens = plans.compactMap { BreakEven($0, uses, month) }
@@ -61,7 +61,7 @@ public struct TableBill: Sendable {
     ) -> Double? {
         let regions = Set(uses.map(\.resource.name.region)).sorted()
         let (throughput, gigabyte) = (
-            StorageClass.allCases.map { kind in uses.sum { month.line($0, plan, kind).throughput }
+            StorageClass.allCases.map { kind in uses.sum { month.makeLineItem(for: $0, plan: plan, tableClass: kind).throughput }
             },
             StorageClass.allCases.map { kind in
                 regions.sum { month.prices.cost(of: 1, .storage, kind, in: $0) }
@@ -79,16 +79,16 @@ extension TableBill.BreakEven {
         var average = Throughput.zero
         var isExceeded = false
         for use in uses {
-            guard let capacity = month.capacity(of: use, plan),
-                let needed = month.capacity(of: use, .provisionedForPeak)
+            guard let capacity = month.provisionedCapacity(of: use, plan),
+                let needed = month.provisionedCapacity(of: use, .provisionedForPeak)
             else { return nil }
             let tableClass = use.resource.tableClass
-            let allowed = capacity * use.resource.presence
+            let allowed = capacity * use.resource.billedFraction
             let (reads, writes) = month.onDemandCost(allowed, use.resource, tableClass)
             full = full + reads + writes
-            fixed = fixed + month.line(use, plan, tableClass).throughput
-            used = used + month.line(use, .onDemand, tableClass).throughput
-            average = average + month.average(of: use)
+            fixed = fixed + month.makeLineItem(for: use, plan: plan, tableClass: tableClass).throughput
+            used = used + month.makeLineItem(for: use, plan: .onDemand, tableClass: tableClass).throughput
+            average = average + month.averageRate(of: use)
             if needed.reads > capacity.reads || needed.writes > capacity.writes {
                 isExceeded = true
             }

@@ -8,7 +8,7 @@ public struct TrafficLog: Sendable {
         /// The part of the slot in which the traffic occurred.
         var from: Double
         var to: Double
-        var traffic: Traffic
+        var traffic: BillableTraffic
     }
 
     private var samples: [BilledResource.Name: [Sample]] = [:]
@@ -39,7 +39,7 @@ public struct TrafficLog: Sendable {
     ///
     /// - Returns: Whether the traffic was recorded.
     @discardableResult
-    public mutating func add(_ traffic: Traffic, of name: BilledResource.Name, from: Double, to: Double)
+    public mutating func add(_ traffic: BillableTraffic, of name: BilledResource.Name, from: Double, to: Double)
         -> Bool
     {
         guard traffic != .none, from < to else { return false }
@@ -53,7 +53,7 @@ public struct TrafficLog: Sendable {
             let end = min(to, Double(slot + 1) * self.width)
             let part = traffic * ((end - start) / (to - from))
             self.append(Sample(slot: slot, from: start, to: end, traffic: part), to: name)
-            while self.count > self.capacity { self.coarsen() }
+            while self.count > self.capacity { self.halveResolution() }
             start = end
         }
         return true
@@ -71,7 +71,7 @@ public struct TrafficLog: Sendable {
         self.count += 1
     }
 
-    private mutating func coarsen() {
+    private mutating func halveResolution() {
         let fine = self.samples
         (self.samples, self.count) = ([:], 0)
         self.width *= 2
@@ -87,7 +87,7 @@ public struct TrafficLog: Sendable {
 
     /// Returns the interval from the first traffic after `since` to the last, or nil if there was
     /// none.
-    public func busyTime(since: Double) -> Range<Double>? {
+    public func activeInterval(since: Double) -> Range<Double>? {
         let first = self.samples.values.compactMap { $0.first { $0.to > since }?.from }.min()
         let last = self.samples.values.compactMap { $0.last?.to }.max()
         guard let first, let last else { return nil }
@@ -97,7 +97,7 @@ public struct TrafficLog: Sendable {
     /// Returns the usage of resources within a period.
     ///
     /// Peaks are averaged over a minute or a tenth of the period, whichever is shorter.
-    public func observation(of resources: [BilledResource], within time: Range<Double>) -> UsageObservation {
+    public func summarizeUsage(of resources: [BilledResource], within time: Range<Double>) -> UsageObservation {
         let seconds = time.upperBound - time.lowerBound
         let slots = max(1, Int(min(Self.peakSeconds, seconds / 10) / self.width))
         let peakSeconds = min(seconds, Double(slots) * self.width)
@@ -109,7 +109,7 @@ public struct TrafficLog: Sendable {
                 part.traffic = sample.traffic * (overlap / (sample.to - sample.from))
                 return part
             }
-            let total = parts.reduce(Traffic.none) { $0 + $1.traffic }
+            let total = parts.reduce(BillableTraffic.none) { $0 + $1.traffic }
             guard seconds > 0 else { return UsageObservation.ResourceUsage(resource, total, peak: .zero) }
             var peak = Self.peakWindowTotal(parts, slots: slots) * (1 / peakSeconds)
             // The first and last slots are partial, so keep the peak from falling below the

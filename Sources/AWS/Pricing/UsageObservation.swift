@@ -5,11 +5,11 @@ public struct UsageObservation: Equatable, Sendable {
     public struct ResourceUsage: Equatable, Sendable {
         public var resource: BilledResource
         /// The units that requests actually consumed, before scaling.
-        public var traffic: Traffic
+        public var traffic: BillableTraffic
         /// The peak rate, in units per second.
         public var peak: Throughput
 
-        public init(_ resource: BilledResource, _ traffic: Traffic, peak: Throughput) {
+        public init(_ resource: BilledResource, _ traffic: BillableTraffic, peak: Throughput) {
             self.resource = resource
             self.traffic = traffic
             self.peak = peak
@@ -17,7 +17,7 @@ public struct UsageObservation: Equatable, Sendable {
     }
 
     /// A DAX cluster at the end of the period.
-    public struct Cache: Equatable, Sendable {
+    public struct DaxClusterSize: Equatable, Sendable {
         public var region: String
         public var nodes: Int
 
@@ -33,7 +33,7 @@ public struct UsageObservation: Equatable, Sendable {
     /// The number of production requests that each observed request represents in a scale model.
     public var scaleFactor = 1.0
     public var uses: [ResourceUsage]
-    public var caches: [Cache] = []
+    public var caches: [DaxClusterSize] = []
     /// Descriptions of missing data, for display.
     public var gaps: [String] = []
 
@@ -51,8 +51,8 @@ public struct UsageObservation: Equatable, Sendable {
 extension UsageObservation {
     public var json: JSONValue {
         [
-            "seconds": .quantity(self.seconds), "peakSeconds": .quantity(self.peakSeconds),
-            "standsFor": .quantity(self.scaleFactor), "gaps": .array(self.gaps.map { .string($0) }),
+            "seconds": .roundedNumber(self.seconds), "peakSeconds": .roundedNumber(self.peakSeconds),
+            "standsFor": .roundedNumber(self.scaleFactor), "gaps": .array(self.gaps.map { .string($0) }),
             "resources": .array(self.uses.map(\.json)),
             "caches": .array(
                 self.caches.map { ["region": .string($0.region), "nodes": .integer($0.nodes)] }
@@ -72,7 +72,7 @@ extension UsageObservation {
             guard let region = cache["region"]?.string, let nodes = cache["nodes"]?.int,
                 (0...1_000).contains(nodes)
             else { return nil }
-            return Cache(region: region, nodes: nodes)
+            return DaxClusterSize(region: region, nodes: nodes)
         }
         guard self.uses.count == resources.count else { return nil }
     }
@@ -86,12 +86,12 @@ extension UsageObservation.ResourceUsage {
             "index": resource.name.index.map { .string($0) } ?? .null,
             "provisioned": resource.provisioned?.json ?? .null,
             "class": .string(resource.tableClass.rawValue), "isGlobal": .bool(resource.isGlobal),
-            "isDeleted": .bool(resource.isDeleted), "presence": .quantity(resource.presence),
-            "bytes": resource.size.map { .quantity($0.bytes) } ?? .null,
-            "items": resource.size.map { .quantity($0.items) } ?? .null,
+            "isDeleted": .bool(resource.isDeleted), "presence": .roundedNumber(resource.billedFraction),
+            "bytes": resource.size.map { .roundedNumber($0.bytes) } ?? .null,
+            "items": resource.size.map { .roundedNumber($0.items) } ?? .null,
             "units": self.traffic.units.json, "peak": self.peak.json,
-            "getRecords": .quantity(self.traffic.streamReads),
-            "cachedReadUnits": .quantity(self.traffic.cachedReads),
+            "getRecords": .roundedNumber(self.traffic.streamReads),
+            "cachedReadUnits": .roundedNumber(self.traffic.cachedReads),
         ]
     }
 
@@ -105,11 +105,11 @@ extension UsageObservation.ResourceUsage {
         resource.tableClass = tableClass
         resource.isGlobal = json["isGlobal"] == true
         resource.isDeleted = json["isDeleted"] == true
-        resource.presence = min(json["presence"]?.quantity ?? 1, 1)
+        resource.billedFraction = min(json["presence"]?.quantity ?? 1, 1)
         if let bytes = json["bytes"]?.quantity, let items = json["items"]?.quantity {
             resource.size = BilledResource.Size(bytes: bytes, items: items)
         }
-        let traffic = Traffic(
+        let traffic = BillableTraffic(
             units,
             streamReads: json["getRecords"]?.quantity ?? 0,
             cachedReads: json["cachedReadUnits"]?.quantity ?? 0
@@ -119,7 +119,7 @@ extension UsageObservation.ResourceUsage {
 }
 
 extension Throughput {
-    var json: JSONValue { ["reads": .quantity(self.reads), "writes": .quantity(self.writes)] }
+    var json: JSONValue { ["reads": .roundedNumber(self.reads), "writes": .roundedNumber(self.writes)] }
 
     fileprivate init?(_ json: JSONValue?) {
         guard let reads = json?["reads"]?.quantity, let writes = json?["writes"]?.quantity else {
@@ -131,7 +131,7 @@ extension Throughput {
 
 extension JSONValue {
     /// Returns a number rounded to at most six decimal places.
-    static func quantity(_ value: Double) -> JSONValue {
+    static func roundedNumber(_ value: Double) -> JSONValue {
         let rounded = value < 1e9 ? (value * 1e6).rounded() / 1e6 : value.rounded()
         return rounded.isFinite ? .number("\(rounded)") : .null
     }

@@ -43,7 +43,7 @@ extension UnsafeRawBufferPointer {
         return true
     }
 
-    func trimmed(_ range: Range<Int>) -> Range<Int> {
+    func rangeWithoutWhitespace(_ range: Range<Int>) -> Range<Int> {
         var (start, end) = (range.lowerBound, range.upperBound)
         while start < end, self[start] == 0x20 || self[start] == 0x09 { start += 1 }
         while start < end, self[end - 1] == 0x20 || self[end - 1] == 0x09 { end -= 1 }

@@ -26,7 +26,7 @@ public struct ChunkedBody {
         self.codings = Array(others.joined(separator: ",".utf8))
         var rest = bytes[request.body]
         while self.chunks.last?.data.isEmpty != true {
-            guard self.chunks.count < Self.chunksMax, let chunk = Self.consume(&rest) else {
+            guard self.chunks.count < Self.chunksMax, let chunk = Self.readChunk(&rest) else {
                 return nil
             }
             self.chunks.append(chunk)
@@ -34,26 +34,26 @@ public struct ChunkedBody {
         guard rest.isEmpty else { return nil }
     }
 
-    private static func consume(
+    private static func readChunk(
         _ rest: inout ArraySlice<UInt8>
     ) -> (data: Range<Int>, signature: Range<Int>)? {
-        func take(_ count: Int, before end: [UInt8]) -> Range<Int>? {
+        func readField(_ count: Int, before end: [UInt8]) -> Range<Int>? {
             guard rest.dropFirst(count).starts(with: end) else { return nil }
             defer { rest = rest.dropFirst(count + end.count) }
             return rest.startIndex..<rest.startIndex + count
         }
         let digits = rest.prefix(8).prefix { Unicode.Scalar($0).properties.isASCIIHexDigit }
-        guard let size = Int(digits.text, radix: 16), take(digits.count, before: self.signaturePrefix) != nil,
-            let signature = take(64, before: [0x0D, 0x0A]),
-            let data = take(size, before: [0x0D, 0x0A])
+        guard let size = Int(digits.text, radix: 16), readField(digits.count, before: self.signaturePrefix) != nil,
+            let signature = readField(64, before: [0x0D, 0x0A]),
+            let data = readField(size, before: [0x0D, 0x0A])
         else { return nil }
         return (data, signature)
     }
 
     /// Returns the request with its chunks joined, for which the signature is no longer valid.
     public func dechunkedRequest(_ request: HTTPRequest, _ bytes: [UInt8]) -> [UInt8] {
-        var headers = HeaderLines()
-        headers.read(request, bytes)
+        var headers = HTTPHeaderIndex()
+        headers.indexHeaders(of: request, in: bytes)
         let framing: [StaticString] = ["content-length", "transfer-encoding", "content-encoding"]
         var out = Array(bytes[request.head.lowerBound..<request.headers.lowerBound])
         bytes.withUnsafeBytes { bytes in

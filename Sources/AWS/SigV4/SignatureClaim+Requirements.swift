@@ -17,7 +17,7 @@ public struct SignatureRequirements {
 
 /// The checks that precede the access key lookup, in the order that AWS applies them.
 extension SignatureClaim {
-    public func check(_ requirements: SignatureRequirements, now: WallTime) throws(SignatureError) {
+    public func checkRequirements(_ requirements: SignatureRequirements, now: WallTime) throws(SignatureError) {
         let failure = self.bytes.withUnsafeBytes { bytes in
             self.dateError(bytes, requirements, now: now.epochSecond) ?? self.hostError(bytes)
                 ?? self.scopeError(bytes, requirements)
@@ -30,7 +30,7 @@ extension SignatureClaim {
         _ requirements: SignatureRequirements,
         now: Int
     ) -> SignatureError? {
-        guard let signedAt = SigningDate.seconds(bytes.slice(self.date)) else {
+        guard let signedAt = SigningDate.parseEpochSeconds(bytes.slice(self.date)) else {
             return .incomplete(
                 "Date must be in ISO-8601 'basic format'. Got '\(self.bytes[self.date].text)'. "
                     + "See http://en.wikipedia.org/wiki/ISO_8601"
@@ -39,16 +39,16 @@ extension SignatureClaim {
         let ahead = Int(requirements.maxClockSkew / 1_000_000_000)
         let behind = self.lifetime ?? ahead
         guard signedAt < now - behind || signedAt > now + ahead else { return nil }
-        func span(_ seconds: Int) -> String {
+        func formatDuration(_ seconds: Int) -> String {
             seconds % 60 == 0 ? "\(seconds / 60) min." : "\(seconds) sec."
         }
-        let text = SigningDate.text(seconds:)
+        let text = SigningDate.format(epochSeconds:)
         return .invalid(
             signedAt < now
                 ? "Signature expired: \(text(signedAt)) is now earlier than \(text(now - behind)) "
-                    + "(\(text(now)) - \(span(behind)))"
+                    + "(\(text(now)) - \(formatDuration(behind)))"
                 : "Signature not yet current: \(text(signedAt)) is still later than "
-                    + "\(text(now + ahead)) (\(text(now)) + \(span(ahead)))"
+                    + "\(text(now + ahead)) (\(text(now)) + \(formatDuration(ahead)))"
         )
     }
 
@@ -67,14 +67,14 @@ extension SignatureClaim {
         _ requirements: SignatureRequirements
     ) -> SignatureError? {
         let end = self.credential.upperBound
-        func part(after former: Range<Int>) -> Range<Int> {
+        func nextScopePart(after former: Range<Int>) -> Range<Int> {
             let start = min(former.upperBound + 1, end)
             return start..<bytes.find("/", in: start..<end)
         }
-        let day = part(after: self.credential.lowerBound..<bytes.find("/", in: self.credential))
-        let region = part(after: day)
-        let service = part(after: region)
-        let last = part(after: service)
+        let day = nextScopePart(after: self.credential.lowerBound..<bytes.find("/", in: self.credential))
+        let region = nextScopePart(after: day)
+        let service = nextScopePart(after: region)
+        let last = nextScopePart(after: service)
         guard service.upperBound < end, last.upperBound == end else {
             return .incomplete(
                 "Credential must have exactly 5 slash-delimited elements, e.g. "

@@ -28,10 +28,10 @@ public struct SignatureClaim {
     public init(
         _ request: HTTPRequest,
         _ bytes: [UInt8],
-        _ headers: HeaderLines
+        _ headers: HTTPHeaderIndex
     ) throws(SignatureError) {
         let query = request.query
-        let parameters = query.isEmpty ? [] : PercentCoding.parameters(in: bytes[query])
+        let parameters = query.isEmpty ? [] : PercentCoding.parseQueryParameters(in: bytes[query])
         guard !parameters.contains(where: { $0.name == "X-Amz-Algorithm" }) else {
             guard request.authorization.isEmpty else {
                 throw .invalid(
@@ -48,18 +48,18 @@ public struct SignatureClaim {
     private init(
         header: Range<Int>,
         _ bytes: [UInt8],
-        _ headers: HeaderLines
+        _ headers: HTTPHeaderIndex
     ) throws(SignatureError) {
         self.bytes = bytes
-        let algorithm = bytes.withUnsafeBytes { self.read(header: header, $0, headers) }
+        let algorithm = bytes.withUnsafeBytes { self.parseAuthorization(header: header, $0, headers) }
         guard bytes[algorithm].starts(with: "AWS4-".utf8) else { throw .missing }
         var problems = ""
-        func require(_ part: Range<Int>, _ name: StaticString) {
+        func requireParameter(_ part: Range<Int>, _ name: StaticString) {
             if part.isEmpty { problems += "Authorization header requires '\(name)' parameter. " }
         }
-        require(self.credential, "Credential")
-        require(self.signature, "Signature")
-        require(self.signedHeaders, "SignedHeaders")
+        requireParameter(self.credential, "Credential")
+        requireParameter(self.signature, "Signature")
+        requireParameter(self.signedHeaders, "SignedHeaders")
         if self.date.isEmpty {
             problems +=
                 "Authorization header requires existence of either a 'X-Amz-Date' or a 'Date' "
@@ -67,43 +67,43 @@ public struct SignatureClaim {
         }
         guard problems.isEmpty else { throw .incomplete(problems, of: bytes[header]) }
         guard bytes.withUnsafeBytes({ $0.matches("AWS4-HMAC-SHA256" as StaticString, at: algorithm) })
-        else { throw Self.unsupported(bytes[algorithm].text) }
+        else { throw Self.unsupportedAlgorithm(bytes[algorithm].text) }
     }
 
     /// Parses the `Authorization` header and returns the range of the algorithm name.
-    private mutating func read(
+    private mutating func parseAuthorization(
         header: Range<Int>,
         _ bytes: UnsafeRawBufferPointer,
-        _ headers: HeaderLines
+        _ headers: HTTPHeaderIndex
     ) -> Range<Int> {
         let blank = bytes.find(" ", in: header)
         var start = blank + 1
         while start < header.upperBound {
             let end = bytes.find(",", in: start..<header.upperBound)
             let sign = bytes.find("=", in: start..<end)
-            let (name, value) = (
-                bytes.trimmed(start..<sign), bytes.trimmed(min(sign + 1, end)..<end)
+            let (name, headerValue) = (
+                bytes.rangeWithoutWhitespace(start..<sign), bytes.rangeWithoutWhitespace(min(sign + 1, end)..<end)
             )
-            if bytes.matches("Credential" as StaticString, at: name) { self.credential = value }
-            if bytes.matches("SignedHeaders" as StaticString, at: name) { self.signedHeaders = value }
-            if bytes.matches("Signature" as StaticString, at: name) { self.signature = value }
+            if bytes.matches("Credential" as StaticString, at: name) { self.credential = headerValue }
+            if bytes.matches("SignedHeaders" as StaticString, at: name) { self.signedHeaders = headerValue }
+            if bytes.matches("Signature" as StaticString, at: name) { self.signature = headerValue }
             start = end + 1
         }
-        func value(_ name: StaticString) -> Range<Int>? {
-            headers.value(UnsafeRawBufferPointer(name), in: bytes)
+        func headerValue(_ name: StaticString) -> Range<Int>? {
+            headers.valueRange(of: UnsafeRawBufferPointer(name), in: bytes)
         }
-        self.date = value("x-amz-date") ?? value("date") ?? 0..<0
-        self.token = value("x-amz-security-token") ?? 0..<0
+        self.date = headerValue("x-amz-date") ?? headerValue("date") ?? 0..<0
+        self.token = headerValue("x-amz-security-token") ?? 0..<0
         return header.lowerBound..<blank
     }
 
     private init(presignedBy parameters: [(name: String, value: String)]) throws(SignatureError) {
         var bytes: [UInt8] = []
         var problems = ""
-        func value(_ name: String) -> String? { parameters.last { $0.name == name }?.value }
+        func headerValue(_ name: String) -> String? { parameters.last { $0.name == name }?.value }
         func appendParameter(_ name: String, isNeeded: Bool = true) -> Range<Int> {
             let start = bytes.count
-            bytes += (value(name) ?? "").utf8
+            bytes += (headerValue(name) ?? "").utf8
             if isNeeded, bytes.count == start {
                 problems += "AWS query-string parameters must include '\(name)'. "
             }
@@ -117,22 +117,22 @@ public struct SignatureClaim {
         guard problems.isEmpty else {
             throw .incomplete(problems + "Re-examine the query-string parameters.")
         }
-        let algorithm = value("X-Amz-Algorithm") ?? ""
+        let algorithm = headerValue("X-Amz-Algorithm") ?? ""
         guard algorithm == "AWS4-HMAC-SHA256" else {
-            throw Self.unsupported(String(algorithm.prefix(200)))
+            throw Self.unsupportedAlgorithm(String(algorithm.prefix(200)))
         }
         self.bytes = bytes
         (self.credential, self.signature) = (credential, signature)
         (self.signedHeaders, self.date, self.token) = (signedHeaders, date, token)
         self.isPresigned = true
-        guard let text = value("X-Amz-Expires") else { return }
+        guard let text = headerValue("X-Amz-Expires") else { return }
         guard let lifetime = Int(text), 0...Self.lifetimeMax ~= lifetime else {
             throw .incomplete("X-Amz-Expires must be from 0 to \(Self.lifetimeMax) seconds.")
         }
         self.lifetime = lifetime
     }
 
-    private static func unsupported(_ algorithm: String) -> SignatureError {
+    private static func unsupportedAlgorithm(_ algorithm: String) -> SignatureError {
         .incomplete("Unsupported AWS 'algorithm': '\(algorithm)'")
     }
 }

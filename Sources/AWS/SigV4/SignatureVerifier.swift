@@ -7,21 +7,23 @@ public struct SignatureVerifier: ~Copyable {
 
     public init() {}
 
-    /// Verifies a claim that has passed ``SignatureClaim/check(_:now:)`` against its key's secret.
+    /// Verifies a claim against its key's secret.
+    ///
+    /// The claim must already satisfy its ``SignatureRequirements``.
     public mutating func verify(
         _ claim: SignatureClaim,
         by secret: SigningSecret,
         of request: HTTPRequest,
         _ bytes: [UInt8],
-        _ headers: HeaderLines,
+        _ headers: HTTPHeaderIndex,
         now: WallTime
     ) throws(SignatureError) {
         let chunked = ChunkedBody(request, bytes)
         let isSigned = claim.bytes.withUnsafeBytes { claimed in
             self.text.clear()
-            self.addTarget(of: request, bytes, isPresigned: claim.isPresigned)
+            self.appendCanonicalTarget(of: request, bytes, isPresigned: claim.isPresigned)
             let names = claimed.slice(claim.signedHeaders)
-            guard bytes.withUnsafeBytes({ self.addHeaders(names, headers, $0) }) else {
+            guard bytes.withUnsafeBytes({ self.appendCanonicalHeaders(named: names, from: headers, in: $0) }) else {
                 return false
             }
             // Ignore `x-amz-content-sha256`, because only S3 allows an unsigned body.
@@ -45,13 +47,13 @@ public struct SignatureVerifier: ~Copyable {
                 .withHexDigits { constantTimeEquals($0, claim.bytes[claim.signature]) }
         }
         guard isSigned else { throw .mismatch }
-        if let chunked { try self.verify(chunked, bytes, after: claim, by: secret) }
+        if let chunked { try self.verifyChunks(chunked, bytes, after: claim, by: secret) }
         try secret.check(token: claim.bytes[claim.token], now: now)
     }
 
     /// Verifies the chunk signatures, which are chained so that no chunk can be reordered or
     /// removed.
-    private mutating func verify(
+    private mutating func verifyChunks(
         _ body: ChunkedBody,
         _ bytes: [UInt8],
         after claim: SignatureClaim,
@@ -76,21 +78,21 @@ public struct SignatureVerifier: ~Copyable {
     }
 
     /// Appends the method, path and query lines of the canonical request.
-    private mutating func addTarget(of request: HTTPRequest, _ bytes: [UInt8], isPresigned: Bool) {
+    private mutating func appendCanonicalTarget(of request: HTTPRequest, _ bytes: [UInt8], isPresigned: Bool) {
         bytes.withUnsafeBytes {
             self.text.add($0.slice(request.head.lowerBound..<request.target.lowerBound - 1))
         }
         guard request.target.count > 1 || bytes[request.target.lowerBound] != UInt8(ascii: "/")
         else { return self.text.add("\n/\n\n") }
-        let query = PercentCoding.parameters(in: bytes[request.query])
+        let query = PercentCoding.parseQueryParameters(in: bytes[request.query])
             .filter { !isPresigned || $0.name != "X-Amz-Signature" }
             .map { (PercentCoding.encoded($0.name), PercentCoding.encoded($0.value)) }
             .sorted(by: <).map { "\($0)=\($1)" }.joined(separator: "&")
-        self.text.add(text: "\n\(Self.canonical(path: bytes[request.path]))\n\(query)\n")
+        self.text.add(text: "\n\(Self.canonicalPath(bytes[request.path]))\n\(query)\n")
     }
 
     /// Removes `.`, `..` and empty segments from a path, and percent-encodes it a second time.
-    private static func canonical(path: ArraySlice<UInt8>) -> String {
+    private static func canonicalPath(_ path: ArraySlice<UInt8>) -> String {
         var segments: [String] = []
         for segment in path.split(separator: UInt8(ascii: "/")) {
             switch String(decoding: segment, as: UTF8.self) {
@@ -107,10 +109,10 @@ public struct SignatureVerifier: ~Copyable {
     ///
     /// - Returns: False unless the names strictly ascend, which stops a client from listing one
     ///   long header many times.
-    private mutating func addHeaders(
-        _ names: UnsafeRawBufferPointer,
-        _ headers: HeaderLines,
-        _ bytes: UnsafeRawBufferPointer
+    private mutating func appendCanonicalHeaders(
+        named names: UnsafeRawBufferPointer,
+        from headers: HTTPHeaderIndex,
+        in bytes: UnsafeRawBufferPointer
     ) -> Bool {
         var former = names.slice(0..<0)
         var start = 0
@@ -123,7 +125,7 @@ public struct SignatureVerifier: ~Copyable {
             for line in headers.lines where bytes.matchesHeaderName(name, at: line.name) {
                 if !isFirst { self.text.add(",") }
                 isFirst = false
-                self.add(value: line.value, bytes)
+                self.appendHeaderValue(line.value, in: bytes)
             }
             self.text.add("\n")
             former = name
@@ -136,14 +138,14 @@ public struct SignatureVerifier: ~Copyable {
     }
 
     /// Appends a header value, collapsing each run of whitespace to one space.
-    private mutating func add(value: Range<Int>, _ bytes: UnsafeRawBufferPointer) {
+    private mutating func appendHeaderValue(_ value: Range<Int>, in bytes: UnsafeRawBufferPointer) {
         var rest = value
         while true {
             let blank = min(bytes.find(" ", in: rest), bytes.find("\t", in: rest))
             self.text.add(bytes.slice(rest.lowerBound..<blank))
             guard blank < rest.upperBound else { return }
             self.text.add(" ")
-            rest = bytes.trimmed(blank..<rest.upperBound)
+            rest = bytes.rangeWithoutWhitespace(blank..<rest.upperBound)
         }
     }
 }

@@ -13,7 +13,7 @@
 /// | response | the HTTP status | a leader hint, or nothing | the whole HTTP response |
 ///
 /// The pointers are valid only inside the call that receives the frame.
-public struct ChannelFrame {
+public struct MultiplexedFrame {
     public static let path = "/_atoll/channel"
     /// A slot carries one request at a time, so this bounds the requests in flight.
     public static let slotsMax = 256
@@ -50,7 +50,7 @@ public struct ChannelFrame {
 }
 
 /// Splits a channel's bytes into frames, and copies only a frame that arrives in pieces.
-public struct ChannelReader {
+public struct MultiplexedFrameReader {
     private let frameBytesMax: Int
     /// The beginning of the next frame.
     private var partial: [UInt8] = []
@@ -58,46 +58,46 @@ public struct ChannelReader {
     private static let keptCapacity = 128 << 10
 
     public init(payloadBytesMax: Int) {
-        self.frameBytesMax = ChannelFrame.headerBytes + Int(UInt16.max) + payloadBytesMax
+        self.frameBytesMax = MultiplexedFrame.headerBytes + Int(UInt16.max) + payloadBytesMax
     }
 
     /// Passes each complete frame to `handle`.
     ///
     /// - Returns: false if a frame is malformed or `handle` rejects it; the connection must close.
-    public mutating func read(_ bytes: UnsafeRawBufferPointer, _ handle: (ChannelFrame) -> Bool)
+    public mutating func readFrames(_ bytes: UnsafeRawBufferPointer, _ handle: (MultiplexedFrame) -> Bool)
         -> Bool
     {
         if self.partial.isEmpty {
-            guard let end = self.split(bytes, handle) else { return false }
+            guard let end = self.parseCompleteFrames(bytes, handle) else { return false }
             if end < bytes.count {
                 self.partial.append(contentsOf: UnsafeRawBufferPointer(rebasing: bytes[end...]))
             }
             return true
         }
         self.partial.append(contentsOf: bytes)
-        guard let end = self.partial.withUnsafeBytes({ self.split($0, handle) }) else { return false }
+        guard let end = self.partial.withUnsafeBytes({ self.parseCompleteFrames($0, handle) }) else { return false }
         if end > 0 { self.partial.removeFirst(end) }
         if self.partial.isEmpty, self.partial.capacity > Self.keptCapacity { self.partial = [] }
         return true
     }
 
     /// Returns the offset after the last complete frame, or nil on an error.
-    private func split(_ bytes: UnsafeRawBufferPointer, _ handle: (ChannelFrame) -> Bool) -> Int? {
+    private func parseCompleteFrames(_ bytes: UnsafeRawBufferPointer, _ handle: (MultiplexedFrame) -> Bool) -> Int? {
         var start = 0
-        while bytes.count - start >= ChannelFrame.headerBytes {
-            func field(_ offset: Int) -> Int {
+        while bytes.count - start >= MultiplexedFrame.headerBytes {
+            func readUInt16(_ offset: Int) -> Int {
                 Int(bytes[start + offset]) | Int(bytes[start + offset + 1]) << 8
             }
-            let (length, slot) = (field(0) | field(2) << 16, field(4))
-            let prefix = start + ChannelFrame.headerBytes
-            let (payload, end) = (prefix + field(8), start + length)
-            guard payload <= end, length <= self.frameBytesMax, slot < ChannelFrame.slotsMax else {
+            let (length, slot) = (readUInt16(0) | readUInt16(2) << 16, readUInt16(4))
+            let prefix = start + MultiplexedFrame.headerBytes
+            let (payload, end) = (prefix + readUInt16(8), start + length)
+            guard payload <= end, length <= self.frameBytesMax, slot < MultiplexedFrame.slotsMax else {
                 return nil
             }
             guard end <= bytes.count else { break }
-            let frame = ChannelFrame(
+            let frame = MultiplexedFrame(
                 slot: slot,
-                code: field(6),
+                code: readUInt16(6),
                 prefix: UnsafeRawBufferPointer(rebasing: bytes[prefix..<payload]),
                 payload: UnsafeRawBufferPointer(rebasing: bytes[payload..<end])
             )

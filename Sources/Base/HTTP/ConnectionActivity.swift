@@ -39,7 +39,7 @@ public struct ConnectionActivity: Sendable {
     }
 
     /// Whether the current request, of which `bytes` have arrived, has exceeded its timeout.
-    public func isOverdue(_ bytes: Int, now: UInt64, _ timeout: HTTPClientTimeouts) -> Bool {
+    public func hasRequestTimedOut(bytes: Int, now: UInt64, timeouts timeout: HTTPClientTimeouts) -> Bool {
         guard let begunAt, now > begunAt else { return false }
         let earned = UInt64(bytes) * 1_000_000_000 / max(1, timeout.bytesPerSecondMin)
         return now - begunAt > timeout.request + earned

@@ -19,20 +19,20 @@ public enum ContentEncoding: Equatable, Sendable {
     ///
     /// The highest weight wins. On a tie, the first named coding wins, and named codings beat `*`.
     /// As in DynamoDB, the weight of `identity` is ignored.
-    public static func preferred(_ bytes: [UInt8], _ value: Range<Int>) -> ContentEncoding? {
+    public static func negotiate(_ bytes: [UInt8], acceptEncoding value: Range<Int>) -> ContentEncoding? {
         var named: [(encoding: ContentEncoding, weight: Double)] = []
         var anyWeight: Double?
-        HTTPSyntax.forEachElement(bytes, value) { element in
+        HTTPSyntax.forEachListElement(bytes, in: value) { element in
             let parts = bytes[element].split(separator: UInt8(ascii: ";"), maxSplits: 1)
             guard let first = parts.first else { return }
             var name = first.indices
             while let last = name.last, bytes[last] <= 0x20 { name.removeLast() }
-            let weight = parts.count > 1 ? self.weight(parts[1]) : 1
-            if HTTPSyntax.matches(bytes, name, "gzip") {
+            let weight = parts.count > 1 ? self.parseQValue(parts[1]) : 1
+            if HTTPSyntax.equalsIgnoringCase(bytes, name, "gzip") {
                 named.append((.gzip, weight))
-            } else if HTTPSyntax.matches(bytes, name, "deflate") {
+            } else if HTTPSyntax.equalsIgnoringCase(bytes, name, "deflate") {
                 named.append((.deflate, weight))
-            } else if HTTPSyntax.matches(bytes, name, "*") {
+            } else if HTTPSyntax.equalsIgnoringCase(bytes, name, "*") {
                 anyWeight = weight
             }
         }
@@ -48,7 +48,7 @@ public enum ContentEncoding: Equatable, Sendable {
     }
 
     /// Returns the first `q=` value, capped at 1; as in DynamoDB, an invalid value counts as 1.
-    private static func weight(_ parameters: ArraySlice<UInt8>) -> Double {
+    private static func parseQValue(_ parameters: ArraySlice<UInt8>) -> Double {
         for start in parameters.indices.dropLast()
         where parameters[start] | 0x20 == UInt8(ascii: "q")
             && parameters[start + 1] == UInt8(ascii: "=")

@@ -25,21 +25,21 @@ struct MessageFraming: Sendable {
     ) throws(HTTPError) -> (name: Range<Int>, value: Range<Int>) {
         self.headers += 1
         guard self.headers <= limits.headersMax else { throw .headTooLarge }
-        let (name, value) = try HTTPSyntax.header(bytes, line)
+        let (name, value) = try HTTPSyntax.parseHeaderLine(bytes, in: line)
         // The length of the name picks the few headers that it can be.
         switch name.count {
-        case 10 where HTTPSyntax.matches(bytes, name, "connection"):
-            HTTPSyntax.forEachElement(bytes, value) { element in
-                if HTTPSyntax.matches(bytes, element, "close") { self.closes = true }
-                if HTTPSyntax.matches(bytes, element, "keep-alive") { self.requestsKeepAlive = true }
+        case 10 where HTTPSyntax.equalsIgnoringCase(bytes, name, "connection"):
+            HTTPSyntax.forEachListElement(bytes, in: value) { element in
+                if HTTPSyntax.equalsIgnoringCase(bytes, element, "close") { self.closes = true }
+                if HTTPSyntax.equalsIgnoringCase(bytes, element, "keep-alive") { self.requestsKeepAlive = true }
             }
-        case 14 where HTTPSyntax.matches(bytes, name, "content-length"):
-            guard self.contentLength == nil, let length = HTTPSyntax.decimal(bytes, value) else {
+        case 14 where HTTPSyntax.equalsIgnoringCase(bytes, name, "content-length"):
+            guard self.contentLength == nil, let length = HTTPSyntax.parseDecimal(bytes, in: value) else {
                 throw .badContentLength
             }
             self.contentLength = length
-        case 17 where HTTPSyntax.matches(bytes, name, "transfer-encoding"):
-            guard !self.isChunked, HTTPSyntax.matches(bytes, value, "chunked") else {
+        case 17 where HTTPSyntax.equalsIgnoringCase(bytes, name, "transfer-encoding"):
+            guard !self.isChunked, HTTPSyntax.equalsIgnoringCase(bytes, value, "chunked") else {
                 throw .badTransferEncoding
             }
             self.isChunked = true
@@ -59,7 +59,7 @@ struct MessageFraming: Sendable {
 }
 
 /// How far a message has been read.
-enum MessagePhase: Equatable, Sendable {
+enum HTTPParsePhase: Equatable, Sendable {
     case startLine
     case headers
     case body(BodyFraming)
@@ -110,7 +110,7 @@ struct HTTPMessageBuffer: Sendable {
 
     /// Makes the byte at `cursor` the first of the next message; ranges of earlier ones end here.
     mutating func beginMessage() {
-        self.reclaim()
+        self.discardConsumedBytes()
         self.start = self.cursor
         self.scanned = self.cursor
         self.chunkState = .size
@@ -123,7 +123,7 @@ struct HTTPMessageBuffer: Sendable {
     ///
     /// The remaining bytes move only if they are the smaller part, so each byte moves a bounded
     /// number of times.
-    private mutating func reclaim() {
+    private mutating func discardConsumedBytes() {
         if self.cursor == self.bytes.count {
             self.bytes.removeAll(keepingCapacity: self.bytes.capacity <= Self.keptCapacity)
         } else if self.cursor > max(Self.slackMax, self.bytes.count / 2) {
@@ -137,11 +137,11 @@ struct HTTPMessageBuffer: Sendable {
     /// The next line without its CR LF, or nil until it is complete.
     ///
     /// `budget` bounds the bytes from `cursor` to the line's end.
-    mutating func readLine(budget: Int, or excess: HTTPError) throws(HTTPError) -> Range<Int>? {
+    mutating func readLine(bytesMax: Int, orThrow excess: HTTPError) throws(HTTPError) -> Range<Int>? {
         let index = self.bytes.withUnsafeBytes {
             Self.endOfLine($0, from: max(self.scanned, self.cursor))
         }
-        guard index - self.cursor < budget else { throw excess }
+        guard index - self.cursor < bytesMax else { throw excess }
         guard index < self.bytes.count else {
             self.scanned = index
             return nil
@@ -157,7 +157,7 @@ struct HTTPMessageBuffer: Sendable {
     /// The next line of a message's head.
     mutating func readHeadLine() throws(HTTPError) -> Range<Int>? {
         let used = self.cursor - self.start
-        return try self.readLine(budget: self.limits.headBytesMax - used, or: .headTooLarge)
+        return try self.readLine(bytesMax: self.limits.headBytesMax - used, orThrow: .headTooLarge)
     }
 
     /// The first line feed from `start` on, or the end.
@@ -196,9 +196,9 @@ struct HTTPMessageBuffer: Sendable {
             switch self.chunkState {
             case .size:
                 guard
-                    let line = try self.readLine(budget: self.limits.chunkLineBytesMax, or: .badChunk)
+                    let line = try self.readLine(bytesMax: self.limits.chunkLineBytesMax, orThrow: .badChunk)
                 else { return false }
-                let size = try self.chunkSize(line)
+                let size = try self.parseChunkSize(line)
                 self.chunkState = size == 0 ? .trailers : .data(left: size)
             case .data(let left):
                 guard self.cursor < self.bytes.count else { return false }
@@ -210,7 +210,7 @@ struct HTTPMessageBuffer: Sendable {
                 }
                 self.chunkState = .dataEnd
             case .dataEnd:
-                guard let line = try self.readLine(budget: 3, or: .badChunk) else { return false }
+                guard let line = try self.readLine(bytesMax: 3, orThrow: .badChunk) else { return false }
                 guard line.isEmpty else { throw .badChunk }
                 self.chunkState = .size
             case .trailers: return try self.readTrailers()
@@ -218,10 +218,10 @@ struct HTTPMessageBuffer: Sendable {
         }
     }
 
-    private func chunkSize(_ line: Range<Int>) throws(HTTPError) -> Int {
+    private func parseChunkSize(_ line: Range<Int>) throws(HTTPError) -> Int {
         var size = 0
         var index = line.lowerBound
-        while index < line.upperBound, let digit = HexDigit.value(self.bytes[index]) {
+        while index < line.upperBound, let digit = HexDigit.parse(self.bytes[index]) {
             guard index - line.lowerBound < 16, size <= self.limits.bodyBytesMax else {
                 throw .bodyTooLarge
             }
@@ -264,12 +264,12 @@ struct HTTPMessageBuffer: Sendable {
         while true {
             let before = self.cursor
             let budget = self.limits.headBytesMax - self.trailerBytes
-            guard let line = try self.readLine(budget: budget, or: .headTooLarge) else { return false }
+            guard let line = try self.readLine(bytesMax: budget, orThrow: .headTooLarge) else { return false }
             if line.isEmpty { return true }
             self.trailerBytes += self.cursor - before
             self.trailers += 1
             guard self.trailers <= self.limits.headersMax else { throw .headTooLarge }
-            _ = try HTTPSyntax.header(self.bytes, line)
+            _ = try HTTPSyntax.parseHeaderLine(self.bytes, in: line)
         }
     }
 }

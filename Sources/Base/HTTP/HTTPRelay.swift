@@ -5,7 +5,7 @@ extension RequestParser {
     /// belong to this connection, and with a Content-Length.
     ///
     /// HTTP/1.0 knows requests without a Host; HTTP/1.1, in which it goes on, does not.
-    public func appendRelayed(
+    public func appendProxiedRequest(
         _ request: HTTPRequest,
         requestsVersions: Bool = false,
         to out: inout [UInt8]
@@ -14,7 +14,7 @@ extension RequestParser {
         out.append(contentsOf: bytes[request.head.lowerBound..<request.target.upperBound])
         out.append(contentsOf: " HTTP/1.1\r\n".utf8)
         if !request.hasHost { out.append(contentsOf: "Host: localhost\r\n".utf8) }
-        HopByHopHeaders.appendEndToEnd(bytes, request.headers, to: &out)
+        HopByHopHeaders.copyEndToEndHeaders(bytes, request.headers, to: &out)
         if requestsVersions { out.append(contentsOf: "x-atoll-history: 1\r\n".utf8) }
         out.append(contentsOf: "Content-Length: ".utf8)
         DecimalText.append(request.body.count, to: &out)
@@ -26,13 +26,13 @@ extension RequestParser {
 extension ResponseParser {
     /// Appends `response` as a gateway passes it on: its status line, its headers but for those of
     /// this connection, and its body with a Content-Length.
-    public func appendRelayed(_ response: HTTPResponse, keepsAlive: Bool, to out: inout [UInt8]) {
+    public func appendProxiedResponse(_ response: HTTPResponse, keepsAlive: Bool, to out: inout [UInt8]) {
         let bytes = self.bytes
         out.append(contentsOf: "HTTP/1.1".utf8)
         let rest = response.statusLine.lowerBound + 8..<response.statusLine.upperBound
         out.append(contentsOf: bytes[rest])
         out.append(contentsOf: "\r\n".utf8)
-        HopByHopHeaders.appendEndToEnd(bytes, response.headers, to: &out)
+        HopByHopHeaders.copyEndToEndHeaders(bytes, response.headers, to: &out)
         out.append(
             contentsOf: keepsAlive ? "Connection: keep-alive".utf8 : "Connection: close".utf8
         )
@@ -48,7 +48,7 @@ enum HopByHopHeaders {
     /// Appends the header lines of `headers` that a relay passes on.
     ///
     /// Content-Length is left out as well: the relay writes its own.
-    static func appendEndToEnd(_ bytes: [UInt8], _ headers: Range<Int>, to out: inout [UInt8]) {
+    static func copyEndToEndHeaders(_ bytes: [UInt8], _ headers: Range<Int>, to out: inout [UInt8]) {
         var start = headers.lowerBound
         var runStart = start
         while start < headers.upperBound {
@@ -68,19 +68,19 @@ enum HopByHopHeaders {
 
     private static func isHopByHop(_ bytes: [UInt8], _ name: Range<Int>) -> Bool {
         switch name.count {
-        case 2: HTTPSyntax.matches(bytes, name, "te")
-        case 6: HTTPSyntax.matches(bytes, name, "expect")
+        case 2: HTTPSyntax.equalsIgnoringCase(bytes, name, "te")
+        case 6: HTTPSyntax.equalsIgnoringCase(bytes, name, "expect")
         case 7:
-            HTTPSyntax.matches(bytes, name, "trailer")
-                || HTTPSyntax.matches(bytes, name, "upgrade")
+            HTTPSyntax.equalsIgnoringCase(bytes, name, "trailer")
+                || HTTPSyntax.equalsIgnoringCase(bytes, name, "upgrade")
         case 10:
-            HTTPSyntax.matches(bytes, name, "connection")
-                || HTTPSyntax.matches(bytes, name, "keep-alive")
-        case 14: HTTPSyntax.matches(bytes, name, "content-length")
+            HTTPSyntax.equalsIgnoringCase(bytes, name, "connection")
+                || HTTPSyntax.equalsIgnoringCase(bytes, name, "keep-alive")
+        case 14: HTTPSyntax.equalsIgnoringCase(bytes, name, "content-length")
         // Forwarding this would let any client of a gateway impersonate the supervisor.
-        case 15: HTTPSyntax.matches(bytes, name, "x-atoll-control")
-        case 16: HTTPSyntax.matches(bytes, name, "proxy-connection")
-        case 17: HTTPSyntax.matches(bytes, name, "transfer-encoding")
+        case 15: HTTPSyntax.equalsIgnoringCase(bytes, name, "x-atoll-control")
+        case 16: HTTPSyntax.equalsIgnoringCase(bytes, name, "proxy-connection")
+        case 17: HTTPSyntax.equalsIgnoringCase(bytes, name, "transfer-encoding")
         default: false
         }
     }

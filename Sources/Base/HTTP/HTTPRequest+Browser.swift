@@ -14,9 +14,9 @@ extension HTTPRequest {
             ? host.firstIndex(of: UInt8(ascii: "]")).map { $0 + 1 }
             : host.firstIndex(of: UInt8(ascii: ":"))
         let name = host.startIndex..<(end ?? host.endIndex)
-        return HTTPSyntax.matches(bytes, name, "127.0.0.1")
-            || HTTPSyntax.matches(bytes, name, "localhost")
-            || HTTPSyntax.matches(bytes, name, "[::1]")
+        return HTTPSyntax.equalsIgnoringCase(bytes, name, "127.0.0.1")
+            || HTTPSyntax.equalsIgnoringCase(bytes, name, "localhost")
+            || HTTPSyntax.equalsIgnoringCase(bytes, name, "[::1]")
     }
 
     /// Whether a web page may have sent the request directly, without a gateway.

@@ -17,7 +17,7 @@ public struct HTTPRequestBuilder: Sendable {
     public static let toolHeader = "x-atoll-tool"
 
     /// A request of AWS's JSON protocol, without a signature.
-    public static func amazonJSON(_ operation: String, host: String) -> HTTPRequestBuilder {
+    public static func awsJSONRequest(_ operation: String, host: String) -> HTTPRequestBuilder {
         var builder = HTTPRequestBuilder(method: "POST", target: "/", host: host)
         builder.setHeader("X-Amz-Target", operation)
         builder.setHeader("Content-Type", "application/x-amz-json-1.0")
@@ -26,7 +26,7 @@ public struct HTTPRequestBuilder: Sendable {
     }
 
     /// A request to a node's control endpoint.
-    public static func control(_ method: String, _ target: String, host: String)
+    public static func controlRequest(_ method: String, _ target: String, host: String)
         -> HTTPRequestBuilder
     {
         var builder = HTTPRequestBuilder(method: method, target: target, host: host)
@@ -43,7 +43,7 @@ public struct HTTPRequestBuilder: Sendable {
     }
 
     /// The request's bytes.
-    public func bytes(body: [UInt8] = []) -> [UInt8] {
+    public func serialize(body: [UInt8] = []) -> [UInt8] {
         precondition(self.target.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7F })
         var out: [UInt8] = []
         out.reserveCapacity(256 + body.count)

@@ -7,8 +7,8 @@
 /// strings: a dictionary of strings costs 3 µs a request.
 public struct RequestParser: Sendable {
     private var buffer: HTTPMessageBuffer
-    private var phase = MessagePhase.startLine
-    private var head = RequestHead()
+    private var phase = HTTPParsePhase.startLine
+    private var head = RequestHeadParser()
     private var failure: HTTPError?
     private var owesContinue = false
 
@@ -31,7 +31,7 @@ public struct RequestParser: Sendable {
     public mutating func next() throws(HTTPError) -> HTTPRequest? {
         if let failure = self.failure { throw failure }
         do throws(HTTPError) {
-            return try self.advance()
+            return try self.parseNextRequest()
         } catch {
             self.failure = error
             throw error
@@ -39,17 +39,17 @@ public struct RequestParser: Sendable {
     }
 
     /// Returns true once if the client awaits `100 Continue`; call it after ``next()`` returns nil.
-    public mutating func takeContinue() -> Bool {
+    public mutating func takePending100Continue() -> Bool {
         defer { self.owesContinue = false }
         return self.owesContinue
     }
 
-    private mutating func advance() throws(HTTPError) -> HTTPRequest? {
+    private mutating func parseNextRequest() throws(HTTPError) -> HTTPRequest? {
         while true {
             switch self.phase {
             case .taken:
                 self.buffer.beginMessage()
-                self.head = RequestHead()
+                self.head = RequestHeadParser()
                 self.phase = .startLine
             case .startLine:
                 guard let line = try self.buffer.readHeadLine() else { return nil }
@@ -64,7 +64,7 @@ public struct RequestParser: Sendable {
                     try self.head.readHeader(self.buffer.bytes, line, limits: self.buffer.limits)
                     continue
                 }
-                let framing = try self.head.finish(
+                let framing = try self.head.finishHeaders(
                     self.buffer.bytes,
                     end: self.buffer.cursor,
                     limits: self.buffer.limits
@@ -88,7 +88,7 @@ public struct RequestParser: Sendable {
 }
 
 /// Collects a request's head, line by line.
-struct RequestHead: Sendable {
+struct RequestHeadParser: Sendable {
     var request = HTTPRequest()
     private(set) var expectsContinue = false
     private var framing = MessageFraming()
@@ -101,33 +101,33 @@ struct RequestHead: Sendable {
         guard index > line.lowerBound, index < line.upperBound, bytes[index] == 0x20 else {
             throw .badRequestLine
         }
-        self.request.method = Self.method(bytes, line.lowerBound..<index)
+        self.request.method = Self.parseMethod(bytes, in: line.lowerBound..<index)
         let start = index + 1
         index = start
-        var questionMark: Int?
+        var queryMark: Int?
         while index < line.upperBound, bytes[index] > 0x20, bytes[index] < 0x7F {
-            if bytes[index] == UInt8(ascii: "?"), questionMark == nil { questionMark = index }
+            if bytes[index] == UInt8(ascii: "?"), queryMark == nil { queryMark = index }
             index += 1
         }
         guard index > start, index < line.upperBound, bytes[index] == 0x20 else {
             throw .badRequestLine
         }
         self.request.target = start..<index
-        self.request.path = start..<(questionMark ?? index)
-        self.request.query = questionMark.map { $0 + 1..<index } ?? 0..<0
+        self.request.path = start..<(queryMark ?? index)
+        self.request.query = queryMark.map { $0 + 1..<index } ?? 0..<0
         self.request.isHTTP10 = try HTTPVersion.isHTTP10(bytes, index + 1..<line.upperBound)
         self.request.head = line.lowerBound..<line.upperBound
     }
 
-    private static func method(_ bytes: [UInt8], _ range: Range<Int>) -> HTTPMethod {
+    private static func parseMethod(_ bytes: [UInt8], in range: Range<Int>) -> HTTPMethod {
         // Methods are case-sensitive, and `matches` folds letters to lower case.
         for index in range where bytes[index] | 0x20 == bytes[index] { return .other }
-        if HTTPSyntax.matches(bytes, range, "post") { return .post }
-        if HTTPSyntax.matches(bytes, range, "get") { return .get }
-        if HTTPSyntax.matches(bytes, range, "head") { return .head }
-        if HTTPSyntax.matches(bytes, range, "put") { return .put }
-        if HTTPSyntax.matches(bytes, range, "delete") { return .delete }
-        if HTTPSyntax.matches(bytes, range, "options") { return .options }
+        if HTTPSyntax.equalsIgnoringCase(bytes, range, "post") { return .post }
+        if HTTPSyntax.equalsIgnoringCase(bytes, range, "get") { return .get }
+        if HTTPSyntax.equalsIgnoringCase(bytes, range, "head") { return .head }
+        if HTTPSyntax.equalsIgnoringCase(bytes, range, "put") { return .put }
+        if HTTPSyntax.equalsIgnoringCase(bytes, range, "delete") { return .delete }
+        if HTTPSyntax.equalsIgnoringCase(bytes, range, "options") { return .options }
         return .other
     }
 
@@ -139,39 +139,39 @@ struct RequestHead: Sendable {
         let (name, value) = try self.framing.readHeader(bytes, line, limits: limits)
         self.request.headers = self.request.headers.lowerBound..<line.upperBound + 2
         switch name.count {
-        case 4 where HTTPSyntax.matches(bytes, name, "host"):
+        case 4 where HTTPSyntax.equalsIgnoringCase(bytes, name, "host"):
             self.hosts += 1
             self.request.host = value
             self.request.hasHost = true
-        case 6 where HTTPSyntax.matches(bytes, name, "origin"): self.request.origin = value
-        case 6 where HTTPSyntax.matches(bytes, name, "expect"):
-            guard HTTPSyntax.matches(bytes, value, "100-continue") else {
+        case 6 where HTTPSyntax.equalsIgnoringCase(bytes, name, "origin"): self.request.origin = value
+        case 6 where HTTPSyntax.equalsIgnoringCase(bytes, name, "expect"):
+            guard HTTPSyntax.equalsIgnoringCase(bytes, value, "100-continue") else {
                 throw .unknownExpectation
             }
             self.expectsContinue = true
-        case 3 where HTTPSyntax.matches(bytes, name, "via"): self.request.isRelayed = true
-        case 12 where HTTPSyntax.matches(bytes, name, "content-type"):
+        case 3 where HTTPSyntax.equalsIgnoringCase(bytes, name, "via"): self.request.isRelayed = true
+        case 12 where HTTPSyntax.equalsIgnoringCase(bytes, name, "content-type"):
             self.request.contentType = value
-        case 12 where HTTPSyntax.matches(bytes, name, "x-amz-target"):
+        case 12 where HTTPSyntax.equalsIgnoringCase(bytes, name, "x-amz-target"):
             self.request.operation = value
-        case 13 where HTTPSyntax.matches(bytes, name, "authorization"):
+        case 13 where HTTPSyntax.equalsIgnoringCase(bytes, name, "authorization"):
             self.request.authorization = value
             self.readCredential(bytes, value)
-        case 13 where HTTPSyntax.matches(bytes, name, "x-atoll-token"):
+        case 13 where HTTPSyntax.equalsIgnoringCase(bytes, name, "x-atoll-token"):
             self.request.token = value
-        case 14 where HTTPSyntax.matches(bytes, name, "sec-fetch-site"):
+        case 14 where HTTPSyntax.equalsIgnoringCase(bytes, name, "sec-fetch-site"):
             self.request.fetchSite = value
-        case 14 where HTTPSyntax.matches(bytes, name, "sec-fetch-mode"):
+        case 14 where HTTPSyntax.equalsIgnoringCase(bytes, name, "sec-fetch-mode"):
             self.request.fetchMode = value
-        case 15 where HTTPSyntax.matches(bytes, name, "x-atoll-control"):
-            self.request.isControl = HTTPSyntax.matches(bytes, value, "1")
-        case 15 where HTTPSyntax.matches(bytes, name, "x-atoll-history"):
-            self.request.requestsVersions = HTTPSyntax.matches(bytes, value, "1")
-        case 15 where HTTPSyntax.matches(bytes, name, "accept-encoding"):
+        case 15 where HTTPSyntax.equalsIgnoringCase(bytes, name, "x-atoll-control"):
+            self.request.isControl = HTTPSyntax.equalsIgnoringCase(bytes, value, "1")
+        case 15 where HTTPSyntax.equalsIgnoringCase(bytes, name, "x-atoll-history"):
+            self.request.requestsVersions = HTTPSyntax.equalsIgnoringCase(bytes, value, "1")
+        case 15 where HTTPSyntax.equalsIgnoringCase(bytes, name, "accept-encoding"):
             // `identity` is all that SDKs ask for, and as good as nothing.
-            let isIdentity = HTTPSyntax.matches(bytes, value, "identity")
+            let isIdentity = HTTPSyntax.equalsIgnoringCase(bytes, value, "identity")
             self.request.acceptEncoding = isIdentity ? 0..<0 : value
-        case 16 where HTTPSyntax.matches(bytes, name, "content-encoding"):
+        case 16 where HTTPSyntax.equalsIgnoringCase(bytes, name, "content-encoding"):
             self.request.contentEncoding = value
         default: break
         }
@@ -182,7 +182,7 @@ struct RequestHead: Sendable {
         var label = value.lowerBound
         while label < value.upperBound, bytes[label] != UInt8(ascii: "=") { label += 1 }
         guard label < value.upperBound, label - value.lowerBound >= 10,
-            HTTPSyntax.matches(bytes, label - 10..<label, "credential")
+            HTTPSyntax.equalsIgnoringCase(bytes, label - 10..<label, "credential")
         else { return }
         let start = label + 1
         var index = start
@@ -210,7 +210,7 @@ struct RequestHead: Sendable {
             if value[index] == UInt8(ascii: "/") { slashes.append(index..<index + 1) }
             guard value[index] == UInt8(ascii: "%"), index + 2 < value.endIndex else { continue }
             let code = index + 1..<index + 3
-            if HTTPSyntax.matches(bytes, code, "2f") { slashes.append(index..<code.upperBound) }
+            if HTTPSyntax.equalsIgnoringCase(bytes, code, "2f") { slashes.append(index..<code.upperBound) }
         }
         guard slashes.count >= 4 else { return }
         slashes.removeFirst(slashes.count - 4)
@@ -219,7 +219,7 @@ struct RequestHead: Sendable {
     }
 
     /// Validates the complete head; `end` is the offset after the empty line.
-    mutating func finish(
+    mutating func finishHeaders(
         _ bytes: [UInt8],
         end: Int,
         limits: HTTPLimits

@@ -33,7 +33,7 @@ public struct HTTPResponse: Equatable, Sendable {
 /// of ``RequestParser``, and as strict.
 public struct ResponseParser: Sendable {
     private var buffer: HTTPMessageBuffer
-    private var phase = MessagePhase.startLine
+    private var phase = HTTPParsePhase.startLine
     private var head = ResponseHeadParser()
     private var failure: HTTPError?
 
@@ -76,7 +76,7 @@ public struct ResponseParser: Sendable {
     public mutating func next(isHeadResponse: Bool = false) throws(HTTPError) -> HTTPResponse? {
         if let failure = self.failure { throw failure }
         do throws(HTTPError) {
-            return try self.advance(isHeadResponse: isHeadResponse)
+            return try self.parseNextResponse(isHeadResponse: isHeadResponse)
         } catch {
             self.failure = error
             throw error
@@ -84,13 +84,13 @@ public struct ResponseParser: Sendable {
     }
 
     /// Returns the response that the connection's close completes, if it had no declared length.
-    public mutating func last() -> HTTPResponse? {
+    public mutating func finishAtEOF() -> HTTPResponse? {
         guard self.failure == nil, self.phase == .body(.untilClose) else { return nil }
         self.phase = .body(.length(self.buffer.bytes.count - self.buffer.cursor))
         return try? self.next()
     }
 
-    private mutating func advance(isHeadResponse: Bool) throws(HTTPError) -> HTTPResponse? {
+    private mutating func parseNextResponse(isHeadResponse: Bool) throws(HTTPError) -> HTTPResponse? {
         while true {
             switch self.phase {
             case .taken: self.discardResponse()
@@ -110,7 +110,7 @@ public struct ResponseParser: Sendable {
                     self.phase = .taken
                     continue
                 }
-                let framing = try self.head.finish(
+                let framing = try self.head.finishHeaders(
                     end: self.buffer.cursor,
                     isHeadResponse: isHeadResponse,
                     limits: self.buffer.limits
@@ -139,7 +139,7 @@ private struct ResponseHeadParser: Sendable {
             line.lowerBound..<line.lowerBound + 8
         )
         let digits = line.lowerBound + 9..<line.lowerBound + 12
-        guard let status = HTTPSyntax.decimal(bytes, digits), status >= 100 else {
+        guard let status = HTTPSyntax.parseDecimal(bytes, in: digits), status >= 100 else {
             throw .badStatusLine
         }
         for index in digits.upperBound..<line.upperBound
@@ -158,25 +158,25 @@ private struct ResponseHeadParser: Sendable {
         let (name, value) = try self.framing.readHeader(bytes, line, limits: limits)
         self.response.headers = self.response.headers.lowerBound..<line.upperBound + 2
         switch name.count {
-        case 12 where HTTPSyntax.matches(bytes, name, "content-type"):
+        case 12 where HTTPSyntax.equalsIgnoringCase(bytes, name, "content-type"):
             self.response.contentType = value
-        case 13 where HTTPSyntax.matches(bytes, name, "x-atoll-stamp"):
+        case 13 where HTTPSyntax.equalsIgnoringCase(bytes, name, "x-atoll-stamp"):
             self.response.timestamp = value
-        case 13 where HTTPSyntax.matches(bytes, name, "x-atoll-write"):
+        case 13 where HTTPSyntax.equalsIgnoringCase(bytes, name, "x-atoll-write"):
             self.response.write = value
-        case 22 where HTTPSyntax.matches(bytes, name, "x-atoll-previous-stamp"):
+        case 22 where HTTPSyntax.equalsIgnoringCase(bytes, name, "x-atoll-previous-stamp"):
             self.response.previousTimestamp = value
-        case 22 where HTTPSyntax.matches(bytes, name, "x-atoll-previous-write"):
+        case 22 where HTTPSyntax.equalsIgnoringCase(bytes, name, "x-atoll-previous-write"):
             self.response.previousWrite = value
-        case 16 where HTTPSyntax.matches(bytes, name, "x-atoll-versions"):
+        case 16 where HTTPSyntax.equalsIgnoringCase(bytes, name, "x-atoll-versions"):
             self.response.versions = value
-        case 16 where HTTPSyntax.matches(bytes, name, "x-amzn-requestid"):
+        case 16 where HTTPSyntax.equalsIgnoringCase(bytes, name, "x-amzn-requestid"):
             self.response.requestID = value
         default: break
         }
     }
 
-    mutating func finish(
+    mutating func finishHeaders(
         end: Int,
         isHeadResponse: Bool,
         limits: HTTPLimits

@@ -57,65 +57,65 @@ public struct ResponseWriter: Sendable {
     public init(seed: UInt64) { self.random = SplitMix64(seed: seed) }
 
     /// Updates the `Date` header, which is reformatted at most once a second.
-    public mutating func setTime(_ time: WallTime) {
+    public mutating func updateDateHeader(_ time: WallTime) {
         let second = time.nanoseconds / 1_000_000_000
         guard second != self.second else { return }
         self.second = second
-        self.date = Array(TimestampFormat.http(time).utf8)
+        self.date = Array(TimestampFormat.formatHTTPDate(time).utf8)
     }
 
     /// Appends a complete response; `fields` holds extra header lines, each preceded by CR LF.
-    public mutating func append(
+    public mutating func appendResponse(
         _ head: ResponseHead,
         body: [UInt8],
         fields: [UInt8] = [],
         to out: inout [UInt8]
     ) {
-        Self.append("HTTP/1.1 ", to: &out)
+        Self.appendLiteral("HTTP/1.1 ", to: &out)
         DecimalText.append(head.status, to: &out)
         out.append(0x20)
-        Self.append(Self.reason(head.status), to: &out)
-        Self.append("\r\nServer: Atoll\r\nConnection: ", to: &out)
-        Self.append(head.keepsAlive ? "keep-alive" : "close", to: &out)
-        Self.append("\r\nx-amzn-RequestId: ", to: &out)
+        Self.appendLiteral(Self.reasonPhrase(for: head.status), to: &out)
+        Self.appendLiteral("\r\nServer: Atoll\r\nConnection: ", to: &out)
+        Self.appendLiteral(head.keepsAlive ? "keep-alive" : "close", to: &out)
+        Self.appendLiteral("\r\nx-amzn-RequestId: ", to: &out)
         self.appendRequestID(to: &out)
-        Self.append("\r\nx-amz-crc32: ", to: &out)
+        Self.appendLiteral("\r\nx-amz-crc32: ", to: &out)
         DecimalText.append(UInt(CRC32.checksum(body)), to: &out)
         out.append(contentsOf: fields)
         if head.contentType != .none {
-            Self.append("\r\nContent-Type: ", to: &out)
-            Self.append(head.contentType.value, to: &out)
+            Self.appendLiteral("\r\nContent-Type: ", to: &out)
+            Self.appendLiteral(head.contentType.value, to: &out)
         }
         if !self.date.isEmpty {
-            Self.append("\r\nDate: ", to: &out)
+            Self.appendLiteral("\r\nDate: ", to: &out)
             out.append(contentsOf: self.date)
         }
-        Self.append("\r\nContent-Length: ", to: &out)
+        Self.appendLiteral("\r\nContent-Length: ", to: &out)
         DecimalText.append(body.count, to: &out)
-        Self.append("\r\n\r\n", to: &out)
+        Self.appendLiteral("\r\n\r\n", to: &out)
         if !head.isHead { out.append(contentsOf: body) }
     }
 
     /// Appends the head of a response whose body ends when the connection closes.
     public static func appendStreamingHead(_ type: ContentType, to out: inout [UInt8]) {
-        self.append("HTTP/1.1 200 OK\r\nServer: Atoll\r\nConnection: close\r\n", to: &out)
-        self.append("Cache-Control: no-store\r\nContent-Type: ", to: &out)
-        self.append(type.value, to: &out)
-        self.append("\r\n\r\n", to: &out)
+        self.appendLiteral("HTTP/1.1 200 OK\r\nServer: Atoll\r\nConnection: close\r\n", to: &out)
+        self.appendLiteral("Cache-Control: no-store\r\nContent-Type: ", to: &out)
+        self.appendLiteral(type.value, to: &out)
+        self.appendLiteral("\r\n\r\n", to: &out)
     }
 
     /// Appends the interim response to `Expect: 100-continue`.
-    public static func appendContinue(to out: inout [UInt8]) {
-        self.append("HTTP/1.1 100 Continue\r\n\r\n", to: &out)
+    public static func append100Continue(to out: inout [UInt8]) {
+        self.appendLiteral("HTTP/1.1 100 Continue\r\n\r\n", to: &out)
     }
 
     /// Appends the response to a protocol error, after which the host closes the connection.
-    public mutating func append(_ error: HTTPError, to out: inout [UInt8]) {
+    public mutating func appendErrorResponse(_ error: HTTPError, to out: inout [UInt8]) {
         guard error != .bodyTooLarge else {
             let head = ResponseHead(status: error.status, contentType: .none, keepsAlive: false)
-            return self.append(head, body: [], to: &out)
+            return self.appendResponse(head, body: [], to: &out)
         }
-        self.append(
+        self.appendResponse(
             ResponseHead(status: error.status, contentType: .text, keepsAlive: false),
             body: Array("\(error)\n".utf8),
             to: &out
@@ -133,16 +133,16 @@ public struct ResponseWriter: Sendable {
             bits >>= 5
         }
         withUnsafeBytes(of: &id) { out.append(contentsOf: $0) }
-        Self.append("VV4KQNSO5AEMVJF66Q9ASUAAJG", to: &out)
+        Self.appendLiteral("VV4KQNSO5AEMVJF66Q9ASUAAJG", to: &out)
     }
 
-    private static func append(_ text: StaticString, to out: inout [UInt8]) {
+    private static func appendLiteral(_ text: StaticString, to out: inout [UInt8]) {
         out.append(
             contentsOf: UnsafeBufferPointer(start: text.utf8Start, count: text.utf8CodeUnitCount)
         )
     }
 
-    private static func reason(_ status: Int) -> StaticString {
+    private static func reasonPhrase(for status: Int) -> StaticString {
         switch status {
         case 200: "OK"
         case 204: "No Content"

@@ -25,7 +25,7 @@ public enum HTTPSyntax {
     ///
     /// Only for literals of letters and hyphens, or other bytes that have bit 5 set, and for texts
     /// without control bytes: with that bit a capital is a small letter.
-    public static func matches(_ bytes: [UInt8], _ range: Range<Int>, _ literal: StaticString)
+    public static func equalsIgnoringCase(_ bytes: [UInt8], _ range: Range<Int>, _ literal: StaticString)
         -> Bool
     {
         guard range.count == literal.utf8CodeUnitCount else { return false }
@@ -48,7 +48,7 @@ public enum HTTPSyntax {
     }
 
     /// The range without blanks at its ends.
-    public static func trimmed(_ bytes: [UInt8], _ range: Range<Int>) -> Range<Int> {
+    public static func trimWhitespace(_ bytes: [UInt8], in range: Range<Int>) -> Range<Int> {
         var low = range.lowerBound
         var high = range.upperBound
         while low < high, self.isBlank(bytes[low]) { low += 1 }
@@ -57,7 +57,7 @@ public enum HTTPSyntax {
     }
 
     /// A decimal number of digits only; nil when it is malformed or above `Int.max`.
-    public static func decimal(_ bytes: [UInt8], _ range: Range<Int>) -> Int? {
+    public static func parseDecimal(_ bytes: [UInt8], in range: Range<Int>) -> Int? {
         guard !range.isEmpty, range.count <= 19 else { return nil }
         var value = 0
         for index in range {
@@ -72,19 +72,19 @@ public enum HTTPSyntax {
     }
 
     /// Splits a header line into name and trimmed value.
-    public static func header(
+    public static func parseHeaderLine(
         _ bytes: [UInt8],
-        _ line: Range<Int>
+        in line: Range<Int>
     ) throws(HTTPError) -> (name: Range<Int>, value: Range<Int>) {
-        let end = bytes.withUnsafeBytes { self.endOfName($0, line) }
+        let end = bytes.withUnsafeBytes { self.findHeaderColon($0, in: line) }
         guard let colon = end else { throw .badHeader }
-        let value = self.trimmed(bytes, colon + 1..<line.upperBound)
+        let value = self.trimWhitespace(bytes, in: colon + 1..<line.upperBound)
         return (line.lowerBound..<colon, value)
     }
 
     /// Where the colon of a header line is; nil when the name is no token or the value holds a
     /// control byte.
-    private static func endOfName(_ bytes: UnsafeRawBufferPointer, _ line: Range<Int>) -> Int? {
+    private static func findHeaderColon(_ bytes: UnsafeRawBufferPointer, in line: Range<Int>) -> Int? {
         let text = UnsafeRawBufferPointer(rebasing: bytes[line])
         var colon = 0
         while colon < text.count, self.isToken(text[colon]) { colon += 1 }
@@ -98,10 +98,10 @@ public enum HTTPSyntax {
     ///
     /// Many bytes a step, see ``SWARWord``: values are most of a request's head.
     private static func isFieldContent(_ text: UnsafeRawBufferPointer) -> Bool {
-        var index = SIMDBlockScan.skip(text, from: 0) { atoll_is_field_content($0) }
+        var index = SIMDBlockScan.skipBlocks(text, from: 0) { atoll_is_field_content($0) }
         while index + 8 <= text.count {
             let word = SWARWord(text, at: index)
-            if word.below(0x20) | word.equal(to: 0x7F) != 0 {
+            if word.matchBytes(below: 0x20) | word.matchBytes(equalTo: 0x7F) != 0 {
                 // Unless it is a tab, which is rare.
                 for index in index..<index + 8 where !self.isFieldContent(text[index]) {
                     return false
@@ -117,15 +117,15 @@ public enum HTTPSyntax {
     }
 
     /// Visits the elements of a comma-separated list, trimmed, empty ones left out.
-    static func forEachElement(
+    static func forEachListElement(
         _ bytes: [UInt8],
-        _ range: Range<Int>,
+        in range: Range<Int>,
         _ visit: (Range<Int>) -> Void
     ) {
         var start = range.lowerBound
         for index in range.lowerBound...range.upperBound
         where index == range.upperBound || bytes[index] == UInt8(ascii: ",") {
-            let element = self.trimmed(bytes, start..<index)
+            let element = self.trimWhitespace(bytes, in: start..<index)
             if !element.isEmpty { visit(element) }
             start = index + 1
         }

@@ -17,20 +17,20 @@ public struct LeaderHint: Equatable, Sendable {
 
     public var encoded: [UInt8] {
         var writer = ByteWriter()
-        writer.block(self.table)
-        writer.block(self.attribute)
-        writer.u64(self.tokens.lowerBound)
-        writer.u64(self.tokens.upperBound)
-        writer.string(self.node)
+        writer.writeSizedBytes(self.table)
+        writer.writeSizedBytes(self.attribute)
+        writer.writeU64(self.tokens.lowerBound)
+        writer.writeU64(self.tokens.upperBound)
+        writer.writeString(self.node)
         return writer.bytes
     }
 
     /// Returns nil for malformed bytes, and ignores fields that a later version appends.
     public init?(decoding bytes: [UInt8]) {
         var reader = ByteReader(bytes)
-        guard let table = try? reader.block(), let attribute = try? reader.block(),
-            let first = try? reader.u64(), let last = try? reader.u64(), first <= last,
-            let node = try? reader.string()
+        guard let table = try? reader.readSizedBytes(), let attribute = try? reader.readSizedBytes(),
+            let first = try? reader.readU64(), let last = try? reader.readU64(), first <= last,
+            let node = try? reader.readString()
         else { return nil }
         self.init(table: table, attribute: attribute, tokens: first...last, node: node)
     }

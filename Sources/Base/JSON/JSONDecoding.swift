@@ -1,5 +1,5 @@
 /// A JSON value that does not fit the type that it is decoded as.
-public struct JSONMismatch: Error, Equatable, Sendable, CustomStringConvertible {
+public struct JSONDecodingError: Error, Equatable, Sendable, CustomStringConvertible {
     /// The value's location, such as `regions[0].name`; empty for the whole document.
     public var path: String
     /// A description of the mismatch, such as `is missing`.
@@ -14,9 +14,9 @@ public struct JSONMismatch: Error, Equatable, Sendable, CustomStringConvertible 
         (self.path.isEmpty ? "the body" : "\"\(self.path)\"") + " " + self.problem
     }
 
-    fileprivate func prependingPath(_ step: String) -> JSONMismatch {
+    fileprivate func prependingPath(_ step: String) -> JSONDecodingError {
         let separator = self.path.isEmpty || self.path.hasPrefix("[") ? "" : "."
-        return JSONMismatch(self.problem, at: step + separator + self.path)
+        return JSONDecodingError(self.problem, at: step + separator + self.path)
     }
 }
 
@@ -26,36 +26,36 @@ extension JSONValue {
     /// A missing member is an error unless its property is optional.
     public func decoded<Value: Decodable>(
         as type: Value.Type = Value.self
-    ) throws(JSONMismatch) -> Value {
+    ) throws(JSONDecodingError) -> Value {
         if let scalar = type as? any JSONScalar.Type {
             guard let value = scalar.init(json: self) as? Value else {
-                throw JSONMismatch("must be \(scalar.shape.expectation)")
+                throw JSONDecodingError("must be \(scalar.shape.expectation)")
             }
             return value
         }
         do {
-            return try Value(from: TreeDecoder(value: self))
-        } catch let mismatch as JSONMismatch {
+            return try Value(from: JSONValueDecoder(value: self))
+        } catch let mismatch as JSONDecodingError {
             throw mismatch
         } catch {
-            throw JSONMismatch("must be \(JSONShape(of: type).expectation)")
+            throw JSONDecodingError("must be \(JSONShape(of: type).expectation)")
         }
     }
 }
 
-private struct TreeDecoder: Decoder, TreeCoder, SingleValueDecodingContainer {
+private struct JSONValueDecoder: Decoder, JSONValueCoder, SingleValueDecodingContainer {
     let value: JSONValue
     var codingPath: [any CodingKey] { [] }
     var userInfo: [CodingUserInfoKey: Any] { [:] }
 
     func container<Key: CodingKey>(keyedBy: Key.Type) throws -> KeyedDecodingContainer<Key> {
-        guard self.value.members != nil else { throw JSONMismatch("must be an object") }
-        return KeyedDecodingContainer(MemberDecoder(object: self.value))
+        guard self.value.members != nil else { throw JSONDecodingError("must be an object") }
+        return KeyedDecodingContainer(JSONObjectDecoder(object: self.value))
     }
 
     func unkeyedContainer() throws -> any UnkeyedDecodingContainer {
-        guard let elements = self.value.array else { throw JSONMismatch("must be an array") }
-        return ElementDecoder(elements: elements)
+        guard let elements = self.value.array else { throw JSONDecodingError("must be an array") }
+        return JSONArrayDecoder(elements: elements)
     }
 
     func singleValueContainer() -> any SingleValueDecodingContainer { self }
@@ -63,7 +63,7 @@ private struct TreeDecoder: Decoder, TreeCoder, SingleValueDecodingContainer {
     func decode<Value: Decodable>(_ type: Value.Type) throws -> Value { try self.value.decoded() }
 }
 
-private struct MemberDecoder<Key: CodingKey>: KeyedDecodingContainerProtocol {
+private struct JSONObjectDecoder<Key: CodingKey>: KeyedDecodingContainerProtocol {
     let object: JSONValue
     var codingPath: [any CodingKey] { [] }
     var allKeys: [Key] { (self.object.members ?? []).compactMap { Key(stringValue: $0.name) } }
@@ -74,9 +74,9 @@ private struct MemberDecoder<Key: CodingKey>: KeyedDecodingContainerProtocol {
     func decode<Value: Decodable>(_ type: Value.Type, forKey key: Key) throws -> Value {
         let member = self.object[key.stringValue]
         guard member != nil || type is any OmittedWhenNil.Type else {
-            throw JSONMismatch("is missing", at: key.stringValue)
+            throw JSONDecodingError("is missing", at: key.stringValue)
         }
-        do throws(JSONMismatch) {
+        do throws(JSONDecodingError) {
             return try (member ?? .null).decoded()
         } catch {
             throw error.prependingPath(key.stringValue)
@@ -86,15 +86,15 @@ private struct MemberDecoder<Key: CodingKey>: KeyedDecodingContainerProtocol {
     func nestedContainer<Nested: CodingKey>(
         keyedBy: Nested.Type,
         forKey: Key
-    ) -> KeyedDecodingContainer<Nested> { unsupportedContainer() }
+    ) -> KeyedDecodingContainer<Nested> { trapUnsupportedContainer() }
     func nestedUnkeyedContainer(forKey: Key) -> any UnkeyedDecodingContainer {
-        unsupportedContainer()
+        trapUnsupportedContainer()
     }
-    func superDecoder() -> any Decoder { unsupportedContainer() }
-    func superDecoder(forKey: Key) -> any Decoder { unsupportedContainer() }
+    func superDecoder() -> any Decoder { trapUnsupportedContainer() }
+    func superDecoder(forKey: Key) -> any Decoder { trapUnsupportedContainer() }
 }
 
-private struct ElementDecoder: UnkeyedDecodingContainer {
+private struct JSONArrayDecoder: UnkeyedDecodingContainer {
     let elements: [JSONValue]
     var currentIndex = 0
     var codingPath: [any CodingKey] { [] }
@@ -108,9 +108,9 @@ private struct ElementDecoder: UnkeyedDecodingContainer {
     }
 
     mutating func decode<Value: Decodable>(_ type: Value.Type) throws -> Value {
-        guard !self.isAtEnd else { throw JSONMismatch("has too few elements") }
+        guard !self.isAtEnd else { throw JSONDecodingError("has too few elements") }
         defer { self.currentIndex += 1 }
-        do throws(JSONMismatch) {
+        do throws(JSONDecodingError) {
             return try self.elements[self.currentIndex].decoded()
         } catch {
             throw error.prependingPath("[\(self.currentIndex)]")
@@ -118,8 +118,8 @@ private struct ElementDecoder: UnkeyedDecodingContainer {
     }
 
     func nestedContainer<Key: CodingKey>(keyedBy: Key.Type) -> KeyedDecodingContainer<Key> {
-        unsupportedContainer()
+        trapUnsupportedContainer()
     }
-    func nestedUnkeyedContainer() -> any UnkeyedDecodingContainer { unsupportedContainer() }
-    func superDecoder() -> any Decoder { unsupportedContainer() }
+    func nestedUnkeyedContainer() -> any UnkeyedDecodingContainer { trapUnsupportedContainer() }
+    func superDecoder() -> any Decoder { trapUnsupportedContainer() }
 }

@@ -8,7 +8,7 @@ extension JSONValue {
             self = scalar.json
             return
         }
-        let encoder = TreeEncoder()
+        let encoder = JSONValueEncoder()
         do {
             try value.encode(to: encoder)
         } catch {
@@ -26,7 +26,7 @@ private protocol AnyDictionary {}
 extension Dictionary: AnyDictionary {}
 
 /// Builds one value of the tree, and serves as its array or single-value container.
-private final class TreeEncoder: Encoder, TreeCoder, UnkeyedEncodingContainer,
+private final class JSONValueEncoder: Encoder, JSONValueCoder, UnkeyedEncodingContainer,
     SingleValueEncodingContainer
 {
     var members: [JSONValue.Member]?
@@ -43,7 +43,7 @@ private final class TreeEncoder: Encoder, TreeCoder, UnkeyedEncodingContainer,
     func container<Key: CodingKey>(keyedBy: Key.Type) -> KeyedEncodingContainer<Key> {
         // Several values can add their members to one object.
         if self.members == nil { self.members = [] }
-        return KeyedEncodingContainer(MemberEncoder(encoder: self))
+        return KeyedEncodingContainer(JSONObjectEncoder(encoder: self))
     }
 
     func unkeyedContainer() -> any UnkeyedEncodingContainer {
@@ -60,14 +60,14 @@ private final class TreeEncoder: Encoder, TreeCoder, UnkeyedEncodingContainer,
     }
 
     func nestedContainer<Key: CodingKey>(keyedBy: Key.Type) -> KeyedEncodingContainer<Key> {
-        unsupportedContainer()
+        trapUnsupportedContainer()
     }
-    func nestedUnkeyedContainer() -> any UnkeyedEncodingContainer { unsupportedContainer() }
-    func superEncoder() -> any Encoder { unsupportedContainer() }
+    func nestedUnkeyedContainer() -> any UnkeyedEncodingContainer { trapUnsupportedContainer() }
+    func superEncoder() -> any Encoder { trapUnsupportedContainer() }
 }
 
-private struct MemberEncoder<Key: CodingKey>: KeyedEncodingContainerProtocol {
-    let encoder: TreeEncoder
+private struct JSONObjectEncoder<Key: CodingKey>: KeyedEncodingContainerProtocol {
+    let encoder: JSONValueEncoder
     var codingPath: [any CodingKey] { [] }
 
     func encodeNil(forKey key: Key) { self.encode(JSONValue.null, forKey: key) }
@@ -99,15 +99,15 @@ private struct MemberEncoder<Key: CodingKey>: KeyedEncodingContainerProtocol {
     func nestedContainer<Nested: CodingKey>(
         keyedBy: Nested.Type,
         forKey: Key
-    ) -> KeyedEncodingContainer<Nested> { unsupportedContainer() }
+    ) -> KeyedEncodingContainer<Nested> { trapUnsupportedContainer() }
     func nestedUnkeyedContainer(forKey: Key) -> any UnkeyedEncodingContainer {
-        unsupportedContainer()
+        trapUnsupportedContainer()
     }
-    func superEncoder() -> any Encoder { unsupportedContainer() }
-    func superEncoder(forKey: Key) -> any Encoder { unsupportedContainer() }
+    func superEncoder() -> any Encoder { trapUnsupportedContainer() }
+    func superEncoder(forKey: Key) -> any Encoder { trapUnsupportedContainer() }
 }
 
 /// Traps, because only classes and enums with associated values need these containers.
-func unsupportedContainer() -> Never {
+func trapUnsupportedContainer() -> Never {
     preconditionFailure("nested containers are not supported; declare a nested struct")
 }

@@ -31,7 +31,7 @@ public enum JSONKind: Equatable, Sendable {
 
 /// A string of the input: a range of the input itself or, when it held escapes, of the reader's
 /// decoded bytes.
-public struct JSONText: Sendable {
+public struct JSONStringSpan: Sendable {
     public var range: Range<Int>
     public var isDecoded: Bool
 }
@@ -65,7 +65,7 @@ public struct JSONReader {
     // MARK: Values
 
     /// Returns the next value's type, consuming only whitespace.
-    public mutating func kind() throws(JSONError) -> JSONKind {
+    public mutating func peekKind() throws(JSONError) -> JSONKind {
         switch try self.peek() {
         case UInt8(ascii: "{"): return .object
         case UInt8(ascii: "["): return .array
@@ -78,13 +78,13 @@ public struct JSONReader {
         }
     }
 
-    public mutating func beginObject() throws(JSONError) { try self.open(UInt8(ascii: "{")) }
-    public mutating func beginArray() throws(JSONError) { try self.open(UInt8(ascii: "[")) }
+    public mutating func beginObject() throws(JSONError) { try self.beginContainer(UInt8(ascii: "{")) }
+    public mutating func beginArray() throws(JSONError) { try self.beginContainer(UInt8(ascii: "[")) }
 
     /// The name of the next member, or nil when the object ended.
-    public mutating func nextName() throws(JSONError) -> JSONText? {
+    public mutating func nextName() throws(JSONError) -> JSONStringSpan? {
         guard try self.hasNext(until: UInt8(ascii: "}")) else { return nil }
-        let name = try self.string()
+        let name = try self.readString()
         try self.expect(UInt8(ascii: ":"))
         return name
     }
@@ -94,37 +94,37 @@ public struct JSONReader {
         try self.hasNext(until: UInt8(ascii: "]"))
     }
 
-    public mutating func null() throws(JSONError) { try self.expectLiteral("null") }
+    public mutating func expectNull() throws(JSONError) { try self.expectLiteral("null") }
     public mutating func expectTrue() throws(JSONError) { try self.expectLiteral("true") }
     public mutating func expectFalse() throws(JSONError) { try self.expectLiteral("false") }
 
     /// Opens an object or array if one is next.
     @inline(__always)
-    public mutating func beginIfNext(_ byte: UInt8) throws(JSONError) -> Bool {
+    public mutating func beginContainerIfNext(_ byte: UInt8) throws(JSONError) -> Bool {
         guard try self.peek() == byte else { return false }
-        try self.open(byte)
+        try self.beginContainer(byte)
         return true
     }
 
     /// The string that is next, or nil when something else is.
     @inline(__always)
-    public mutating func stringIfNext() throws(JSONError) -> JSONText? {
+    public mutating func readStringIfNext() throws(JSONError) -> JSONStringSpan? {
         guard try self.peek() == UInt8(ascii: "\"") else { return nil }
-        return try self.string()
+        return try self.readString()
     }
 
     /// The letter of `{"S":` when exactly that is next, without white space or a longer name, and
     /// no null follows; the common way in which attributes are written.
     @inline(__always)
-    public mutating func beginTagged() throws(JSONError) -> UInt8? {
+    public mutating func beginTypeTaggedValue() throws(JSONError) -> UInt8? {
         let quote = UInt8(ascii: "\"")
         let start = self.offset
         guard start + 6 <= self.input.count, self.input[start] == UInt8(ascii: "{"),
             self.input[start + 1] == quote, self.input[start + 3] == quote,
-            self.input[start + 4] == UInt8(ascii: ":"), Self.isPlain(self.input[start + 2]),
+            self.input[start + 4] == UInt8(ascii: ":"), Self.isUnescapedASCII(self.input[start + 2]),
             self.input[start + 5] > 0x20, self.input[start + 5] != UInt8(ascii: "n")
         else { return nil }
-        try self.open(UInt8(ascii: "{"))
+        try self.beginContainer(UInt8(ascii: "{"))
         self.isFirst = false
         self.offset = start + 5
         return self.input[start + 2]
@@ -132,7 +132,7 @@ public struct JSONReader {
 
     /// Closes an object whose brace is the very next byte.
     @inline(__always)
-    public mutating func endTagged() -> Bool {
+    public mutating func endTypeTaggedValue() -> Bool {
         guard self.offset < self.input.count, self.input[self.offset] == UInt8(ascii: "}") else {
             return false
         }
@@ -149,7 +149,7 @@ public struct JSONReader {
     }
 
     /// Nothing but white space may be left.
-    public mutating func finish() throws(JSONError) {
+    public mutating func expectEndOfInput() throws(JSONError) {
         self.skipSpace()
         guard self.offset == self.input.count else {
             throw JSONError(.trailingBytes, at: self.offset)
@@ -157,25 +157,25 @@ public struct JSONReader {
     }
 
     /// Checks and passes over any value.
-    public mutating func skip() throws(JSONError) {
-        switch try self.kind() {
+    public mutating func skipValue() throws(JSONError) {
+        switch try self.peekKind() {
         case .object:
             try self.beginObject()
-            while try self.nextName() != nil { try self.skip() }
+            while try self.nextName() != nil { try self.skipValue() }
         case .array:
             try self.beginArray()
-            while try self.nextElement() { try self.skip() }
-        case .string: _ = try self.string()
-        case .number: _ = try self.number()
+            while try self.nextElement() { try self.skipValue() }
+        case .string: _ = try self.readString()
+        case .number: _ = try self.readNumber()
         case .isTrue: try self.expectTrue()
         case .isFalse: try self.expectFalse()
-        case .null: try self.null()
+        case .null: try self.expectNull()
         }
     }
 
     /// The range of a number's text in the input, and whether it has a fraction or an exponent.
-    public mutating func number() throws(JSONError) -> (range: Range<Int>, isDecimal: Bool) {
-        let start = try self.valueStart()
+    public mutating func readNumber() throws(JSONError) -> (range: Range<Int>, isDecimal: Bool) {
+        let start = try self.skipToValueStart()
         var index = start
         if index < self.input.count, self.input[index] == UInt8(ascii: "-") { index += 1 }
         let integer = self.endOfDigits(from: index)
@@ -206,14 +206,14 @@ public struct JSONReader {
     }
 
     /// The elements of an array of strings at `offset`, which were passed over before.
-    public func strings(at offset: Int) -> [String] {
+    public func readStringArray(at offset: Int) -> [String] {
         var reader = JSONReader(self.input, at: offset)
         var strings: [String] = []
         do throws(JSONError) {
             try reader.beginArray()
             while try reader.nextElement() {
-                let text = try reader.string()
-                strings.append(reader.string(of: text))
+                let text = try reader.readString()
+                strings.append(reader.decodeString(text))
             }
         } catch {
             preconditionFailure("an array that was read is none: \(error)")
@@ -225,7 +225,7 @@ public struct JSONReader {
 
     /// Lends the bytes of a string.
     public func withBytes<Result, Failure>(
-        of text: JSONText,
+        of text: JSONStringSpan,
         _ body: (UnsafeRawBufferPointer) throws(Failure) -> Result
     ) throws(Failure) -> Result {
         if text.isDecoded {
@@ -238,17 +238,17 @@ public struct JSONReader {
         )
     }
 
-    public func bytes(of text: JSONText) -> [UInt8] {
+    public func bytes(of text: JSONStringSpan) -> [UInt8] {
         text.isDecoded ? Array(self.decoded[text.range]) : Array(self.input[text.range])
     }
 
     public func bytes(of range: Range<Int>) -> [UInt8] { Array(self.input[range]) }
 
-    public func string(of text: JSONText) -> String {
+    public func decodeString(_ text: JSONStringSpan) -> String {
         self.withBytes(of: text) { String(decoding: $0, as: UTF8.self) }
     }
 
-    public func isText(_ text: JSONText, _ literal: StaticString) -> Bool {
+    public func stringEquals(_ text: JSONStringSpan, _ literal: StaticString) -> Bool {
         guard text.range.count == literal.utf8CodeUnitCount else { return false }
         return self.withBytes(of: text) { bytes in
             for index in 0..<bytes.count where bytes[index] != literal.utf8Start[index] {
@@ -260,7 +260,7 @@ public struct JSONReader {
 
     // MARK: Strings
 
-    private static func isPlain(_ byte: UInt8) -> Bool {
+    private static func isUnescapedASCII(_ byte: UInt8) -> Bool {
         byte >= 0x20 && byte < 0x80 && byte != UInt8(ascii: "\"") && byte != UInt8(ascii: "\\")
     }
 
@@ -269,48 +269,48 @@ public struct JSONReader {
     ///
     /// Many bytes a step, see ``SWARWord``.
     @inline(__always)
-    private func endOfPlain(from start: Int) -> Int {
+    private func endOfUnescapedASCII(from start: Int) -> Int {
         let raw = UnsafeRawBufferPointer(self.input)
-        var index = SIMDBlockScan.skip(raw, from: start) { atoll_is_plain_ascii($0) }
+        var index = SIMDBlockScan.skipBlocks(raw, from: start) { atoll_is_plain_ascii($0) }
         while index + 8 <= raw.count {
             let word = SWARWord(raw, at: index)
             let special =
-                word.notASCII | word.below(0x20) | word.equal(to: UInt8(ascii: "\""))
-                | word.equal(to: UInt8(ascii: "\\"))
-            if special != 0 { return index + SWARWord.first(special) }
+                word.notASCII | word.matchBytes(below: 0x20) | word.matchBytes(equalTo: UInt8(ascii: "\""))
+                | word.matchBytes(equalTo: UInt8(ascii: "\\"))
+            if special != 0 { return index + SWARWord.firstMatchIndex(special) }
             index += 8
         }
-        while index < raw.count, Self.isPlain(raw[index]) { index += 1 }
+        while index < raw.count, Self.isUnescapedASCII(raw[index]) { index += 1 }
         return index
     }
 
-    public mutating func string() throws(JSONError) -> JSONText {
+    public mutating func readString() throws(JSONError) -> JSONStringSpan {
         try self.expect(UInt8(ascii: "\""))
         let start = self.offset
         var index = start
         let end = self.input.count
         while true {
-            index = self.endOfPlain(from: index)
+            index = self.endOfUnescapedASCII(from: index)
             guard index < end else { throw JSONError(.unexpectedEnd, at: end) }
             let byte = self.input[index]
             if byte == UInt8(ascii: "\"") {
                 self.offset = index + 1
-                return JSONText(range: start..<index, isDecoded: false)
+                return JSONStringSpan(range: start..<index, isDecoded: false)
             }
-            if byte == UInt8(ascii: "\\") { return try self.escapedString(start, index) }
+            if byte == UInt8(ascii: "\\") { return try self.readEscapedString(from: start, firstEscape: index) }
             guard byte >= 0x80 else { throw JSONError(.unexpectedByte, at: index) }
             index = try self.validateMultibyte(at: index)
         }
     }
 
     /// The rest of a string whose first escape is at `first`.
-    private mutating func escapedString(_ start: Int, _ first: Int) throws(JSONError) -> JSONText {
+    private mutating func readEscapedString(from start: Int, firstEscape first: Int) throws(JSONError) -> JSONStringSpan {
         let decodedStart = self.decoded.count
         var index = first
         var runStart = start
         let end = self.input.count
         while true {
-            index = self.endOfPlain(from: index)
+            index = self.endOfUnescapedASCII(from: index)
             guard index < end else { throw JSONError(.unexpectedEnd, at: end) }
             let byte = self.input[index]
             if byte >= 0x80 {
@@ -322,18 +322,18 @@ public struct JSONReader {
             )
             if byte == UInt8(ascii: "\"") {
                 self.offset = index + 1
-                return JSONText(range: decodedStart..<self.decoded.count, isDecoded: true)
+                return JSONStringSpan(range: decodedStart..<self.decoded.count, isDecoded: true)
             }
             guard byte == UInt8(ascii: "\\") else {
                 throw JSONError(.unexpectedByte, at: index)
             }
-            index = try self.escape(index)
+            index = try self.decodeEscape(at: index)
             runStart = index
         }
     }
 
     /// Decodes the escape at `index` and returns where it ends.
-    private mutating func escape(_ index: Int) throws(JSONError) -> Int {
+    private mutating func decodeEscape(at index: Int) throws(JSONError) -> Int {
         guard index + 1 < self.input.count else {
             throw JSONError(.unexpectedEnd, at: self.input.count)
         }
@@ -347,15 +347,15 @@ public struct JSONReader {
         case UInt8(ascii: "n"): plain = 0x0A
         case UInt8(ascii: "r"): plain = 0x0D
         case UInt8(ascii: "t"): plain = 0x09
-        case UInt8(ascii: "u"): return try self.unicodeEscape(index)
+        case UInt8(ascii: "u"): return try self.decodeUnicodeEscape(at: index)
         default: throw JSONError(.badEscape, at: index)
         }
         self.decoded.append(plain)
         return index + 2
     }
 
-    private mutating func unicodeEscape(_ index: Int) throws(JSONError) -> Int {
-        let unit = try self.hexUnit(index + 2)
+    private mutating func decodeUnicodeEscape(at index: Int) throws(JSONError) -> Int {
+        let unit = try self.parseHexCodeUnit(at: index + 2)
         if unit & 0xF800 != 0xD800 {
             guard let scalar = Unicode.Scalar(unit) else { throw JSONError(.badEscape, at: index) }
             self.decoded.append(contentsOf: UTF8.encode(scalar) ?? .init())
@@ -365,7 +365,7 @@ public struct JSONReader {
         guard unit & 0xFC00 == 0xD800, index + 7 < self.input.count,
             self.input[index + 6] == UInt8(ascii: "\\"), self.input[index + 7] == UInt8(ascii: "u")
         else { throw JSONError(.badEscape, at: index) }
-        let low = try self.hexUnit(index + 8)
+        let low = try self.parseHexCodeUnit(at: index + 8)
         guard low & 0xFC00 == 0xDC00,
             let scalar = Unicode.Scalar(0x10000 + (unit & 0x3FF) << 10 + low & 0x3FF)
         else { throw JSONError(.badEscape, at: index) }
@@ -373,13 +373,13 @@ public struct JSONReader {
         return index + 12
     }
 
-    private func hexUnit(_ start: Int) throws(JSONError) -> UInt32 {
+    private func parseHexCodeUnit(at start: Int) throws(JSONError) -> UInt32 {
         guard start + 4 <= self.input.count else {
             throw JSONError(.unexpectedEnd, at: self.input.count)
         }
         var unit: UInt32 = 0
         for index in start..<start + 4 {
-            guard let digit = HexDigit.value(self.input[index]) else {
+            guard let digit = HexDigit.parse(self.input[index]) else {
                 throw JSONError(.badEscape, at: index)
             }
             unit = unit << 4 | UInt32(digit)
@@ -432,7 +432,7 @@ public struct JSONReader {
         return self.input[self.offset]
     }
 
-    private mutating func valueStart() throws(JSONError) -> Int {
+    private mutating func skipToValueStart() throws(JSONError) -> Int {
         _ = try self.peek()
         return self.offset
     }
@@ -443,7 +443,7 @@ public struct JSONReader {
         self.offset += 1
     }
 
-    private mutating func open(_ byte: UInt8) throws(JSONError) {
+    private mutating func beginContainer(_ byte: UInt8) throws(JSONError) {
         try self.expect(byte)
         self.depth += 1
         guard self.depth <= Self.depthMax else { throw JSONError(.tooDeep, at: self.offset - 1) }
@@ -470,7 +470,7 @@ public struct JSONReader {
     }
 
     private mutating func expectLiteral(_ word: StaticString) throws(JSONError) {
-        let start = try self.valueStart()
+        let start = try self.skipToValueStart()
         for index in 0..<word.utf8CodeUnitCount {
             guard start + index < self.input.count else {
                 throw JSONError(.unexpectedEnd, at: self.input.count)

@@ -61,7 +61,7 @@ extension Bool: JSONScalar {
 }
 
 /// A coder of this module, which passes a ``JSONScalar`` through without calling its coding.
-protocol TreeCoder {}
+protocol JSONValueCoder {}
 
 /// A property of this type holds free-form JSON, such as a DynamoDB item.
 ///
@@ -74,7 +74,7 @@ extension JSONValue: JSONScalar, Codable {
     init?(json: JSONValue) { self = json }
 
     public init(from decoder: any Decoder) throws {
-        guard decoder is any TreeCoder else {
+        guard decoder is any JSONValueCoder else {
             self = try JSONValue(parsing: Array(String(from: decoder).utf8))
             return
         }
@@ -82,7 +82,7 @@ extension JSONValue: JSONScalar, Codable {
     }
 
     public func encode(to encoder: any Encoder) throws {
-        guard encoder is any TreeCoder else {
+        guard encoder is any JSONValueCoder else {
             return try String(decoding: self.serialized(), as: UTF8.self).encode(to: encoder)
         }
         var container = encoder.singleValueContainer()

@@ -25,7 +25,7 @@ public indirect enum JSONShape: Equatable, Sendable {
         } else if let choice = type as? any JSONEnum.Type {
             self = .choice(choice.names)
         } else {
-            let recorder = ShapeRecorder(name: String(reflecting: type))
+            let recorder = JSONShapeRecorder(name: String(reflecting: type))
             do {
                 _ = try type.init(from: recorder)
             } catch {
@@ -77,7 +77,7 @@ public indirect enum JSONShape: Equatable, Sendable {
 }
 
 /// A decoder that returns example values and records which ones were requested.
-private final class ShapeRecorder: Decoder, TreeCoder, SingleValueDecodingContainer {
+private final class JSONShapeRecorder: Decoder, JSONValueCoder, SingleValueDecodingContainer {
     let name: String
     var shape = JSONShape.any
     var isNullable = false
@@ -89,10 +89,10 @@ private final class ShapeRecorder: Decoder, TreeCoder, SingleValueDecodingContai
 
     func container<Key: CodingKey>(keyedBy: Key.Type) -> KeyedDecodingContainer<Key> {
         self.shape = .object(name: self.name, self.shape.members)
-        return KeyedDecodingContainer(MemberRecorder(recorder: self))
+        return KeyedDecodingContainer(ObjectShapeRecorder(recorder: self))
     }
 
-    func unkeyedContainer() -> any UnkeyedDecodingContainer { ElementRecorder(recorder: self) }
+    func unkeyedContainer() -> any UnkeyedDecodingContainer { ArrayShapeRecorder(recorder: self) }
     func singleValueContainer() -> any SingleValueDecodingContainer { self }
 
     func decodeNil() -> Bool {
@@ -106,8 +106,8 @@ private final class ShapeRecorder: Decoder, TreeCoder, SingleValueDecodingContai
     }
 }
 
-private struct MemberRecorder<Key: CodingKey>: KeyedDecodingContainerProtocol {
-    let recorder: ShapeRecorder
+private struct ObjectShapeRecorder<Key: CodingKey>: KeyedDecodingContainerProtocol {
+    let recorder: JSONShapeRecorder
     var codingPath: [any CodingKey] { [] }
     /// Only a dictionary accepts this key.
     var allKeys: [Key] { Key(stringValue: "").map { [$0] } ?? [] }
@@ -138,17 +138,17 @@ private struct MemberRecorder<Key: CodingKey>: KeyedDecodingContainerProtocol {
     func nestedContainer<Nested: CodingKey>(
         keyedBy: Nested.Type,
         forKey: Key
-    ) -> KeyedDecodingContainer<Nested> { unsupportedContainer() }
+    ) -> KeyedDecodingContainer<Nested> { trapUnsupportedContainer() }
     func nestedUnkeyedContainer(forKey: Key) -> any UnkeyedDecodingContainer {
-        unsupportedContainer()
+        trapUnsupportedContainer()
     }
-    func superDecoder() -> any Decoder { unsupportedContainer() }
-    func superDecoder(forKey: Key) -> any Decoder { unsupportedContainer() }
+    func superDecoder() -> any Decoder { trapUnsupportedContainer() }
+    func superDecoder(forKey: Key) -> any Decoder { trapUnsupportedContainer() }
 }
 
 /// Presents an array of one element.
-private struct ElementRecorder: UnkeyedDecodingContainer {
-    let recorder: ShapeRecorder
+private struct ArrayShapeRecorder: UnkeyedDecodingContainer {
+    let recorder: JSONShapeRecorder
     var currentIndex = 0
     var codingPath: [any CodingKey] { [] }
     var count: Int? { 1 }
@@ -164,8 +164,8 @@ private struct ElementRecorder: UnkeyedDecodingContainer {
     }
 
     func nestedContainer<Key: CodingKey>(keyedBy: Key.Type) -> KeyedDecodingContainer<Key> {
-        unsupportedContainer()
+        trapUnsupportedContainer()
     }
-    func nestedUnkeyedContainer() -> any UnkeyedDecodingContainer { unsupportedContainer() }
-    func superDecoder() -> any Decoder { unsupportedContainer() }
+    func nestedUnkeyedContainer() -> any UnkeyedDecodingContainer { trapUnsupportedContainer() }
+    func superDecoder() -> any Decoder { trapUnsupportedContainer() }
 }

@@ -1,10 +1,10 @@
 extension JSONValue {
     /// The elements of a member that is an array; none where there is no such member.
-    public func list(_ name: String) -> [JSONValue] { self[name]?.array ?? [] }
+    public func arrayMember(_ name: String) -> [JSONValue] { self[name]?.array ?? [] }
 
     /// Returns the strings in an array member.
-    public func texts(_ name: String) -> [String] { self.list(name).compactMap(\.string) }
+    public func stringArrayMember(_ name: String) -> [String] { self.arrayMember(name).compactMap(\.string) }
 
     /// Returns a counter member, or zero if it is absent.
-    public func count(_ name: String) -> UInt64 { self[name]?.uint64 ?? 0 }
+    public func uint64Member(_ name: String) -> UInt64 { self[name]?.uint64 ?? 0 }
 }

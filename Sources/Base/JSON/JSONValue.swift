@@ -47,7 +47,7 @@ public enum JSONValue: Equatable, Sendable {
     }
 
     /// Returns this object with the members of `other` that it lacks appended.
-    public func adding(_ other: JSONValue) -> JSONValue {
+    public func addingMembers(_ other: JSONValue) -> JSONValue {
         .object((self.members ?? []) + (other.members ?? []).filter { self[$0.name] == nil })
     }
 
@@ -100,15 +100,15 @@ extension JSONValue {
         self = try bytes.withUnsafeBufferPointer { (buffer) throws(JSONError) -> JSONValue in
             var reader = JSONReader(UnsafeBufferPointer(rebasing: buffer[range]))
             let value = try JSONValue(reading: &reader)
-            try reader.finish()
+            try reader.expectEndOfInput()
             return value
         }
     }
 
     public init(reading reader: inout JSONReader) throws(JSONError) {
-        switch try reader.kind() {
+        switch try reader.peekKind() {
         case .null:
-            try reader.null()
+            try reader.expectNull()
             self = .null
         case .isTrue:
             try reader.expectTrue()
@@ -117,11 +117,11 @@ extension JSONValue {
             try reader.expectFalse()
             self = .bool(false)
         case .number:
-            let range = try reader.number().range
+            let range = try reader.readNumber().range
             self = .number(String(decoding: reader.bytes(of: range), as: UTF8.self))
         case .string:
-            let text = try reader.string()
-            self = .string(reader.string(of: text))
+            let text = try reader.readString()
+            self = .string(reader.decodeString(text))
         case .array:
             var elements: [JSONValue] = []
             try reader.beginArray()
@@ -132,15 +132,15 @@ extension JSONValue {
             var members: [Member] = []
             try reader.beginObject()
             while let name = try reader.nextName() {
-                members.append(Member(reader.string(of: name), try JSONValue(reading: &reader)))
+                members.append(Member(reader.decodeString(name), try JSONValue(reading: &reader)))
             }
-            guard !Self.hasDuplicate(members) else { throw JSONError(.duplicateName, at: start) }
+            guard !Self.hasDuplicateNames(members) else { throw JSONError(.duplicateName, at: start) }
             self = .object(members)
         }
     }
 
     /// Names are compared as bytes: strings that differ only in composition are different names.
-    private static func hasDuplicate(_ members: [Member]) -> Bool {
+    private static func hasDuplicateNames(_ members: [Member]) -> Bool {
         guard members.count > 1 else { return false }
         let names = members.map { Array($0.name.utf8) }.sorted { $0.lexicographicallyPrecedes($1) }
         return zip(names, names.dropFirst()).contains { $0 == $1 }
@@ -157,10 +157,10 @@ extension JSONValue {
 
     private func write(to writer: inout JSONWriter) {
         switch self {
-        case .null: writer.null()
-        case .bool(let value): writer.bool(value)
-        case .number(let text): writer.number(text)
-        case .string(let text): writer.string(text)
+        case .null: writer.writeNull()
+        case .bool(let value): writer.writeBool(value)
+        case .number(let text): writer.writeNumber(text)
+        case .string(let text): writer.writeString(text)
         case .array(let elements):
             writer.beginArray()
             for element in elements { element.write(to: &writer) }
@@ -168,7 +168,7 @@ extension JSONValue {
         case .object(let members):
             writer.beginObject()
             for member in members {
-                writer.name(member.name)
+                writer.writeName(member.name)
                 member.value.write(to: &writer)
             }
             writer.endObject()
@@ -176,7 +176,7 @@ extension JSONValue {
     }
 
     /// The value's text with a line for each member, for people; ends without a line break.
-    public func pretty() -> String {
+    public func prettyPrinted() -> String {
         var out: [UInt8] = []
         self.writePretty(indent: 0, to: &out)
         return String(decoding: out, as: UTF8.self)
@@ -185,11 +185,11 @@ extension JSONValue {
     private func writePretty(indent: Int, to out: inout [UInt8]) {
         switch self {
         case .array(let elements) where !elements.isEmpty:
-            Self.lines(elements.count, "[", "]", indent, &out) { index, out in
+            Self.writeIndentedContainer(count: elements.count, open: "[", close: "]", indent: indent, to: &out) { index, out in
                 elements[index].writePretty(indent: indent + 2, to: &out)
             }
         case .object(let members) where !members.isEmpty:
-            Self.lines(members.count, "{", "}", indent, &out) { index, out in
+            Self.writeIndentedContainer(count: members.count, open: "{", close: "}", indent: indent, to: &out) { index, out in
                 out.append(contentsOf: JSONValue.string(members[index].name).serialized())
                 out.append(contentsOf: ": ".utf8)
                 members[index].value.writePretty(indent: indent + 2, to: &out)
@@ -199,12 +199,12 @@ extension JSONValue {
         }
     }
 
-    private static func lines(
-        _ count: Int,
-        _ open: String,
-        _ close: String,
-        _ indent: Int,
-        _ out: inout [UInt8],
+    private static func writeIndentedContainer(
+        count: Int,
+        open: String,
+        close: String,
+        indent: Int,
+        to out: inout [UInt8],
         _ write: (Int, inout [UInt8]) -> Void
     ) {
         out.append(contentsOf: open.utf8)

@@ -29,11 +29,11 @@ public struct JSONWriter: ~Copyable {
 
     @inline(__always)
     private mutating func reserve(_ more: Int) {
-        if self.capacity - self.count < more { self.grow(more) }
+        if self.capacity - self.count < more { self.growBuffer(by: more) }
     }
 
     @inline(never)
-    private mutating func grow(_ more: Int) {
+    private mutating func growBuffer(by more: Int) {
         self.capacity = max(2 * self.capacity, self.count + more)
         let larger = UnsafeMutablePointer<UInt8>.allocate(capacity: self.capacity)
         larger.update(from: self.base, count: self.count)
@@ -61,15 +61,15 @@ public struct JSONWriter: ~Copyable {
 
     /// Text that needs no escapes, without quotes.
     @inline(__always)
-    public mutating func literal(_ text: StaticString) {
+    public mutating func writeLiteral(_ text: StaticString) {
         self.append(UnsafeRawBufferPointer(start: text.utf8Start, count: text.utf8CodeUnitCount))
     }
 
     /// Bytes that need no escapes, without quotes.
-    public mutating func verbatim(_ bytes: [UInt8]) { bytes.withUnsafeBytes { self.append($0) } }
+    public mutating func writeRawBytes(_ bytes: [UInt8]) { bytes.withUnsafeBytes { self.append($0) } }
 
     /// Base 64, without quotes.
-    public mutating func base64(_ bytes: UnsafeRawBufferPointer) {
+    public mutating func writeBase64(_ bytes: UnsafeRawBufferPointer) {
         let size = Base64.encodedSize(bytes.count)
         self.reserve(size)
         Base64.encode(
@@ -81,7 +81,7 @@ public struct JSONWriter: ~Copyable {
 
     /// Appends the bytes that `write` produces, without quotes or escaping.
     @inline(__always)
-    public mutating func literal(_ write: (inout [UInt8]) -> Void) {
+    public mutating func writeLiteral(_ write: (inout [UInt8]) -> Void) {
         self.digits.removeAll(keepingCapacity: true)
         write(&self.digits)
         self.digits.withUnsafeBytes { self.append($0) }
@@ -122,43 +122,43 @@ public struct JSONWriter: ~Copyable {
     }
 
     /// A name that needs no escapes.
-    public mutating func name(_ name: StaticString) {
+    public mutating func writeName(_ name: StaticString) {
         self.appendCommaIfNeeded()
         self.append(UInt8(ascii: "\""))
-        self.literal(name)
+        self.writeLiteral(name)
         self.append(UInt8(ascii: "\""))
         self.append(UInt8(ascii: ":"))
         self.needsComma = false
     }
 
-    public mutating func name(_ name: UnsafeRawBufferPointer) {
-        self.string(name)
+    public mutating func writeName(_ name: UnsafeRawBufferPointer) {
+        self.writeString(name)
         self.append(UInt8(ascii: ":"))
         self.needsComma = false
     }
 
-    public mutating func name(_ name: String) {
-        self.string(name)
+    public mutating func writeName(_ name: String) {
+        self.writeString(name)
         self.append(UInt8(ascii: ":"))
         self.needsComma = false
     }
 
-    public mutating func string(_ text: UnsafeRawBufferPointer) {
+    public mutating func writeString(_ text: UnsafeRawBufferPointer) {
         self.appendCommaIfNeeded()
         self.append(UInt8(ascii: "\""))
-        self.escaped(text)
+        self.writeEscaped(text)
         self.append(UInt8(ascii: "\""))
     }
 
     /// A string's content without the quotes around it.
-    public mutating func escaped(_ text: UnsafeRawBufferPointer) {
+    public mutating func writeEscaped(_ text: UnsafeRawBufferPointer) {
         var runStart = 0
         var index = 0
         while true {
-            index = Self.endOfPlain(text, from: index)
+            index = Self.nextByteToEscape(in: text, from: index)
             self.append(UnsafeRawBufferPointer(rebasing: text[runStart..<index]))
             guard index < text.count else { return }
-            self.escape(text[index])
+            self.writeEscapeSequence(text[index])
             index += 1
             runStart = index
         }
@@ -167,14 +167,14 @@ public struct JSONWriter: ~Copyable {
     /// The first quote, backslash or control from `start` on, or the end; many bytes a step, as
     /// the reader does.
     @inline(__always)
-    private static func endOfPlain(_ text: UnsafeRawBufferPointer, from start: Int) -> Int {
-        var index = SIMDBlockScan.skip(text, from: start) { atoll_is_plain($0) }
+    private static func nextByteToEscape(in text: UnsafeRawBufferPointer, from start: Int) -> Int {
+        var index = SIMDBlockScan.skipBlocks(text, from: start) { atoll_is_plain($0) }
         while index + 8 <= text.count {
             let word = SWARWord(text, at: index)
             let special =
-                word.below(0x20) | word.equal(to: UInt8(ascii: "\""))
-                | word.equal(to: UInt8(ascii: "\\"))
-            if special != 0 { return index + SWARWord.first(special) }
+                word.matchBytes(below: 0x20) | word.matchBytes(equalTo: UInt8(ascii: "\""))
+                | word.matchBytes(equalTo: UInt8(ascii: "\\"))
+            if special != 0 { return index + SWARWord.firstMatchIndex(special) }
             index += 8
         }
         while index < text.count, text[index] >= 0x20, text[index] != UInt8(ascii: "\""),
@@ -185,24 +185,24 @@ public struct JSONWriter: ~Copyable {
         return index
     }
 
-    public mutating func string(_ text: [UInt8]) { text.withUnsafeBytes { self.string($0) } }
+    public mutating func writeString(_ text: [UInt8]) { text.withUnsafeBytes { self.writeString($0) } }
 
-    public mutating func string(_ text: String) {
+    public mutating func writeString(_ text: String) {
         var text = text
-        text.withUTF8 { self.string(UnsafeRawBufferPointer($0)) }
+        text.withUTF8 { self.writeString(UnsafeRawBufferPointer($0)) }
     }
 
-    public mutating func bool(_ value: Bool) {
+    public mutating func writeBool(_ value: Bool) {
         self.appendCommaIfNeeded()
-        self.literal(value ? "true" : "false")
+        self.writeLiteral(value ? "true" : "false")
     }
 
-    public mutating func null() {
+    public mutating func writeNull() {
         self.appendCommaIfNeeded()
-        self.literal("null")
+        self.writeLiteral("null")
     }
 
-    public mutating func integer(_ value: some FixedWidthInteger) {
+    public mutating func writeInteger(_ value: some FixedWidthInteger) {
         self.appendCommaIfNeeded()
         if value < 0 { self.append(UInt8(ascii: "-")) }
         self.digits.removeAll(keepingCapacity: true)
@@ -211,26 +211,26 @@ public struct JSONWriter: ~Copyable {
     }
 
     /// The text of a number, known to be one.
-    public mutating func number(_ text: String) {
+    public mutating func writeNumber(_ text: String) {
         self.appendCommaIfNeeded()
-        self.verbatim(Array(text.utf8))
+        self.writeRawBytes(Array(text.utf8))
     }
 
     // MARK: Members
     // Of objects; the names need no escapes.
 
     public mutating func beginObject(_ name: StaticString) {
-        self.name(name)
+        self.writeName(name)
         self.beginObject()
     }
 
     public mutating func beginArray(_ name: StaticString) {
-        self.name(name)
+        self.writeName(name)
         self.beginArray()
     }
 
     /// An array of what `write` writes of each element.
-    public mutating func array<Elements: Sequence>(
+    public mutating func writeArray<Elements: Sequence>(
         _ name: StaticString,
         _ elements: Elements,
         _ write: (inout JSONWriter, Elements.Element) -> Void
@@ -241,44 +241,44 @@ public struct JSONWriter: ~Copyable {
     }
 
     /// An array of objects with the members that `write` writes of each element.
-    public mutating func objects<Elements: Sequence>(
+    public mutating func writeObjectArray<Elements: Sequence>(
         _ name: StaticString,
         _ elements: Elements,
         _ write: (inout JSONWriter, Elements.Element) -> Void
     ) {
-        self.array(name, elements) { writer, element in
+        self.writeArray(name, elements) { writer, element in
             writer.beginObject()
             write(&writer, element)
             writer.endObject()
         }
     }
 
-    public mutating func member(_ name: StaticString, _ text: String) {
-        self.name(name)
-        self.string(text)
+    public mutating func writeMember(_ name: StaticString, _ text: String) {
+        self.writeName(name)
+        self.writeString(text)
     }
 
-    public mutating func member(_ name: StaticString, _ text: [UInt8]) {
-        self.name(name)
-        self.string(text)
+    public mutating func writeMember(_ name: StaticString, _ text: [UInt8]) {
+        self.writeName(name)
+        self.writeString(text)
     }
 
-    public mutating func member(_ name: StaticString, _ value: Bool) {
-        self.name(name)
-        self.bool(value)
+    public mutating func writeMember(_ name: StaticString, _ value: Bool) {
+        self.writeName(name)
+        self.writeBool(value)
     }
 
-    public mutating func member(_ name: StaticString, number text: String) {
-        self.name(name)
-        self.number(text)
+    public mutating func writeMember(_ name: StaticString, number text: String) {
+        self.writeName(name)
+        self.writeNumber(text)
     }
 
-    public mutating func member(_ name: StaticString, _ value: some FixedWidthInteger) {
-        self.name(name)
-        self.integer(value)
+    public mutating func writeMember(_ name: StaticString, _ value: some FixedWidthInteger) {
+        self.writeName(name)
+        self.writeInteger(value)
     }
 
-    private mutating func escape(_ byte: UInt8) {
+    private mutating func writeEscapeSequence(_ byte: UInt8) {
         self.append(UInt8(ascii: "\\"))
         switch byte {
         case UInt8(ascii: "\""), UInt8(ascii: "\\"): self.append(byte)
@@ -289,7 +289,7 @@ public struct JSONWriter: ~Copyable {
         case 0x09: self.append(UInt8(ascii: "t"))
         default:
             let digits: StaticString = "0123456789abcdef"
-            self.literal("u00")
+            self.writeLiteral("u00")
             self.append(digits.utf8Start[Int(byte >> 4)])
             self.append(digits.utf8Start[Int(byte & 15)])
         }

@@ -44,7 +44,7 @@ public enum Base64 {
                 let c = values[Int(text[offset + 2])]
                 let d = values[Int(text[offset + 3])]
                 guard a | b | c | d < 64 else {
-                    failure = self.firstProblem(text, offset)
+                    failure = self.firstError(in: text, from: offset)
                     return
                 }
                 out.append(a << 2 | b >> 4)
@@ -52,30 +52,30 @@ public enum Base64 {
                 out.append(c << 6 | d)
                 offset += 4
             }
-            if offset < text.count { failure = self.decodeLast(text, offset, values, &out) }
+            if offset < text.count { failure = self.decodePaddedGroup(text, at: offset, values: values, into: &out) }
         }
         if let failure { throw failure }
         return out
     }
 
     /// The last four characters, of which at least the last is padding.
-    private static func decodeLast(
+    private static func decodePaddedGroup(
         _ text: UnsafeRawBufferPointer,
-        _ offset: Int,
-        _ values: UnsafeBufferPointer<UInt8>,
-        _ out: inout [UInt8]
+        at offset: Int,
+        values: UnsafeBufferPointer<UInt8>,
+        into out: inout [UInt8]
     ) -> Base64Error? {
         let a = values[Int(text[offset])]
         let b = values[Int(text[offset + 1])]
         let c = values[Int(text[offset + 2])]
-        guard a < 64, b < 64, c <= 64 else { return self.firstProblem(text, offset) }
+        guard a < 64, b < 64, c <= 64 else { return self.firstError(in: text, from: offset) }
         out.append(a << 2 | b >> 4)
         guard c < 64 else { return b & 0x0F == 0 ? nil : .badEnding }
         out.append(b << 4 | c >> 2)
         return c & 0x03 == 0 ? nil : .badEnding
     }
 
-    private static func firstProblem(_ text: UnsafeRawBufferPointer, _ offset: Int) -> Base64Error {
+    private static func firstError(in text: UnsafeRawBufferPointer, from offset: Int) -> Base64Error {
         for byte in text[offset...] where self.values[Int(byte)] == 255 { return .badByte(byte) }
         return .badEnding
     }

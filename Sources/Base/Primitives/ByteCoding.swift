@@ -7,14 +7,14 @@ public struct ByteWriter: Sendable {
         if capacity > 0 { self.bytes.reserveCapacity(capacity) }
     }
 
-    public mutating func u8(_ value: UInt8) { self.bytes.append(value) }
-    public mutating func bool(_ value: Bool) { self.bytes.append(value ? 1 : 0) }
-    public mutating func u16(_ value: UInt16) { self.fixed(value.littleEndian) }
-    public mutating func u32(_ value: UInt32) { self.fixed(value.littleEndian) }
-    public mutating func u64(_ value: UInt64) { self.fixed(value.littleEndian) }
+    public mutating func writeU8(_ value: UInt8) { self.bytes.append(value) }
+    public mutating func writeBool(_ value: Bool) { self.bytes.append(value ? 1 : 0) }
+    public mutating func writeU16(_ value: UInt16) { self.writeFixedWidth(value.littleEndian) }
+    public mutating func writeU32(_ value: UInt32) { self.writeFixedWidth(value.littleEndian) }
+    public mutating func writeU64(_ value: UInt64) { self.writeFixedWidth(value.littleEndian) }
 
-    /// LEB128: seven bits a byte, low bits first.
-    public mutating func varint(_ value: UInt64) {
+    /// Writes an LEB128 varint: seven bits per byte, low bits first.
+    public mutating func writeVarint(_ value: UInt64) {
         var rest = value
         while rest >= 0x80 {
             self.bytes.append(UInt8(truncatingIfNeeded: rest) | 0x80)
@@ -23,22 +23,22 @@ public struct ByteWriter: Sendable {
         self.bytes.append(UInt8(rest))
     }
 
-    /// Raw bytes without a length.
-    public mutating func raw(_ value: [UInt8]) { self.bytes.append(contentsOf: value) }
+    /// Writes bytes without a length prefix.
+    public mutating func writeRawBytes(_ value: [UInt8]) { self.bytes.append(contentsOf: value) }
 
-    /// A varint length, then the bytes.
-    public mutating func block(_ value: [UInt8]) {
-        self.varint(UInt64(value.count))
+    /// Writes a varint length followed by the bytes.
+    public mutating func writeSizedBytes(_ value: [UInt8]) {
+        self.writeVarint(UInt64(value.count))
         if !value.isEmpty { self.bytes.append(contentsOf: value) }
     }
 
-    public mutating func string(_ value: String) {
-        self.varint(UInt64(value.utf8.count))
+    public mutating func writeString(_ value: String) {
+        self.writeVarint(UInt64(value.utf8.count))
         self.bytes.append(contentsOf: value.utf8)
     }
 
     /// Stores the number at once: to append its bytes as a collection costs twice as much.
-    mutating func fixed<Integer: FixedWidthInteger>(_ value: Integer) {
+    mutating func writeFixedWidth<Integer: FixedWidthInteger>(_ value: Integer) {
         let size = MemoryLayout<Integer>.size
         self.bytes.append(addingCapacity: size) { span in
             span.withUnsafeMutableBufferPointer { buffer, count in
@@ -75,28 +75,28 @@ public struct ByteReader: Sendable {
     public var remaining: Int { self.end - self.offset }
     public var isAtEnd: Bool { self.offset == self.end }
 
-    public mutating func u8() throws(DecodingError) -> UInt8 {
+    public mutating func readU8() throws(DecodingError) -> UInt8 {
         guard self.offset < self.end else { throw DecodingError(offset: self.offset) }
         defer { self.offset += 1 }
         return self.bytes[self.offset]
     }
 
-    public mutating func bool() throws(DecodingError) -> Bool {
-        let value = try self.u8()
+    public mutating func readBool() throws(DecodingError) -> Bool {
+        let value = try self.readU8()
         guard value <= 1 else { throw DecodingError(offset: self.offset - 1) }
         return value == 1
     }
 
-    public mutating func u16() throws(DecodingError) -> UInt16 { try self.fixed() }
-    public mutating func u32() throws(DecodingError) -> UInt32 { try self.fixed() }
-    public mutating func u64() throws(DecodingError) -> UInt64 { try self.fixed() }
+    public mutating func readU16() throws(DecodingError) -> UInt16 { try self.readFixedWidth() }
+    public mutating func readU32() throws(DecodingError) -> UInt32 { try self.readFixedWidth() }
+    public mutating func readU64() throws(DecodingError) -> UInt64 { try self.readFixedWidth() }
 
-    public mutating func varint() throws(DecodingError) -> UInt64 {
-        var byte = try self.u8()
+    public mutating func readVarint() throws(DecodingError) -> UInt64 {
+        var byte = try self.readU8()
         var value = UInt64(byte & 0x7F)
         var shift: UInt64 = 0
         while byte >= 0x80 {
-            byte = try self.u8()
+            byte = try self.readU8()
             shift &+= 7
             guard shift < 63 || byte <= 1 else { throw DecodingError(offset: self.offset - 1) }
             value |= UInt64(byte & 0x7F) &<< shift
@@ -105,13 +105,13 @@ public struct ByteReader: Sendable {
     }
 
     /// Reads a count and rejects one that exceeds the remaining bytes.
-    public mutating func count() throws(DecodingError) -> Int {
-        let value = try self.varint()
+    public mutating func readCount() throws(DecodingError) -> Int {
+        let value = try self.readVarint()
         guard value <= UInt64(self.remaining) else { throw DecodingError(offset: self.offset) }
         return Int(value)
     }
 
-    public mutating func raw(_ count: Int) throws(DecodingError) -> [UInt8] {
+    public mutating func readRawBytes(_ count: Int) throws(DecodingError) -> [UInt8] {
         guard count >= 0, count <= self.remaining else { throw DecodingError(offset: self.offset) }
         guard count > 0 else { return [] }
         defer { self.offset += count }
@@ -121,10 +121,10 @@ public struct ByteReader: Sendable {
         }
     }
 
-    public mutating func block() throws(DecodingError) -> [UInt8] { try self.raw(try self.count()) }
+    public mutating func readSizedBytes() throws(DecodingError) -> [UInt8] { try self.readRawBytes(try self.readCount()) }
 
-    public mutating func string() throws(DecodingError) -> String {
-        let count = try self.count()
+    public mutating func readString() throws(DecodingError) -> String {
+        let count = try self.readCount()
         self.offset += count
         // A span validates in place, at a sixth of the cost of `String(validating:as:)` on a copy.
         let bytes = self.bytes
@@ -135,7 +135,7 @@ public struct ByteReader: Sendable {
         return String(copying: text)
     }
 
-    mutating func fixed<Integer: FixedWidthInteger>() throws(DecodingError) -> Integer {
+    mutating func readFixedWidth<Integer: FixedWidthInteger>() throws(DecodingError) -> Integer {
         let width = MemoryLayout<Integer>.size
         guard width <= self.remaining else { throw DecodingError(offset: self.offset) }
         defer { self.offset += width }

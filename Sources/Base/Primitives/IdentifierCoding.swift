@@ -1,70 +1,70 @@
 /// The binary encoding of identifiers, lists and optionals.
 extension ByteWriter {
-    public mutating func partition(_ id: PartitionID) { self.varint(id.number) }
+    public mutating func writePartitionID(_ id: PartitionID) { self.writeVarint(id.number) }
 
-    public mutating func replica(_ id: ReplicaID) {
-        self.u16(id.node.index)
-        self.u32(id.incarnation)
-        self.u16(id.tenure)
+    public mutating func writeReplicaID(_ id: ReplicaID) {
+        self.writeU16(id.node.index)
+        self.writeU32(id.incarnation)
+        self.writeU16(id.tenure)
     }
 
-    /// A count, and so many values.
-    public mutating func list<Value>(_ values: [Value], _ write: (inout ByteWriter, Value) -> Void)
+    /// Writes a count followed by the values.
+    public mutating func writeList<Value>(_ values: [Value], _ write: (inout ByteWriter, Value) -> Void)
     {
-        self.varint(UInt64(values.count))
+        self.writeVarint(UInt64(values.count))
         for value in values { write(&self, value) }
     }
 
-    /// A flag and, if there is one, the value.
-    public mutating func optional<Value>(
+    /// Writes a presence flag followed by the value, if any.
+    public mutating func writeOptional<Value>(
         _ value: Value?,
         _ write: (inout ByteWriter, Value) -> Void
     ) {
-        self.bool(value != nil)
+        self.writeBool(value != nil)
         if let value { write(&self, value) }
     }
 }
 
 extension ByteReader {
-    public mutating func partition() throws(DecodingError) -> PartitionID {
-        PartitionID(try self.varint())
+    public mutating func readPartitionID() throws(DecodingError) -> PartitionID {
+        PartitionID(try self.readVarint())
     }
 
-    public mutating func replica() throws(DecodingError) -> ReplicaID {
-        let node = NodeID(try self.u16())
-        return ReplicaID(node: node, incarnation: try self.u32(), tenure: try self.u16())
+    public mutating func readReplicaID() throws(DecodingError) -> ReplicaID {
+        let node = NodeID(try self.readU16())
+        return ReplicaID(node: node, incarnation: try self.readU32(), tenure: try self.readU16())
     }
 
-    public mutating func time() throws(DecodingError) -> WallTime {
-        WallTime(nanoseconds: try self.u64())
+    public mutating func readWallTime() throws(DecodingError) -> WallTime {
+        WallTime(nanoseconds: try self.readU64())
     }
 
-    /// One of an enumeration's cases, by its number.
+    /// Reads an enum case by its raw value.
     @inlinable
-    public mutating func enumCase<Choice: RawRepresentable<UInt8>>() throws(DecodingError) -> Choice {
-        guard let choice = Choice(rawValue: try self.u8()) else {
+    public mutating func readEnum<Choice: RawRepresentable<UInt8>>() throws(DecodingError) -> Choice {
+        guard let choice = Choice(rawValue: try self.readU8()) else {
             throw DecodingError(offset: self.offset)
         }
         return choice
     }
 
-    public mutating func list<Value>(
+    public mutating func readList<Value>(
         _ read: (inout ByteReader) throws(DecodingError) -> Value
     ) throws(DecodingError) -> [Value] {
         var values: [Value] = []
-        for _ in 0..<(try self.count()) { values.append(try read(&self)) }
+        for _ in 0..<(try self.readCount()) { values.append(try read(&self)) }
         return values
     }
 
-    public mutating func optionalBlock() throws(DecodingError) -> [UInt8]? {
-        try self.bool() ? try self.block() : nil
+    public mutating func readOptionalBytes() throws(DecodingError) -> [UInt8]? {
+        try self.readBool() ? try self.readSizedBytes() : nil
     }
 
-    public mutating func optionalVarint() throws(DecodingError) -> UInt64? {
-        try self.bool() ? try self.varint() : nil
+    public mutating func readOptionalVarint() throws(DecodingError) -> UInt64? {
+        try self.readBool() ? try self.readVarint() : nil
     }
 
-    public mutating func optionalNode() throws(DecodingError) -> NodeID? {
-        try self.bool() ? NodeID(try self.u16()) : nil
+    public mutating func readOptionalNodeID() throws(DecodingError) -> NodeID? {
+        try self.readBool() ? NodeID(try self.readU16()) : nil
     }
 }

@@ -36,8 +36,8 @@ public struct ReplicaID: Hashable, Comparable, Sendable {
             < (rhs.node.index, rhs.incarnation, rhs.tenure)
     }
 
-    /// Whether both lie on one disk.
-    public func sharesDisk(with other: ReplicaID) -> Bool {
+    /// Whether both replicas are on the same incarnation of a node, and so on one disk.
+    public func isSameNodeIncarnation(as other: ReplicaID) -> Bool {
         self.node == other.node && self.incarnation == other.incarnation
     }
 }
@@ -70,4 +70,4 @@ public struct RequestID: Hashable, Sendable {
 }
 
 /// A position on the 64-bit hash circle.
-public typealias Token = UInt64
+public typealias HashToken = UInt64

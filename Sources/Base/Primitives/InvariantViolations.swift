@@ -12,7 +12,7 @@ public struct InvariantViolations: Sendable {
     }
 
     /// Adds another structure's violations, each prefixed with `context`.
-    public mutating func add(_ others: [String], of context: @autoclosure () -> String) {
+    public mutating func append(contentsOf others: [String], context: @autoclosure () -> String) {
         guard !others.isEmpty else { return }
         let context = context()
         for other in others { self.list.append("\(context): \(other)") }

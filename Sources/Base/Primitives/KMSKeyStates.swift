@@ -6,7 +6,7 @@ public struct KMSKeyStates: Equatable, Sendable {
     /// The keys that clients have created, including deleted ones.
     public var keys: Set<String> = []
     /// The most recent loss of each key.
-    public var losses: [String: KeyLoss] = [:]
+    public var losses: [String: KMSKeyOutage] = [:]
     /// The key of each alias, by the ARN of the alias.
     public var aliases: [String: String] = [:]
     /// By region.
@@ -17,13 +17,13 @@ public struct KMSKeyStates: Equatable, Sendable {
     public init() {}
 
     /// The loss of a key that cannot be used now.
-    public func activeLoss(of key: String) -> KeyLoss? {
+    public func activeOutage(of key: String) -> KMSKeyOutage? {
         self.losses[key].flatMap { $0.until == nil ? $0 : nil }
     }
 }
 
-/// A time in which a key cannot be used.
-public struct KeyLoss: Equatable, Sendable {
+/// A period in which a KMS key cannot be used.
+public struct KMSKeyOutage: Equatable, Sendable {
     public enum Cause: String, Sendable {
         case disabled = "Disabled"
         case pendingDeletion = "PendingDeletion"
@@ -42,18 +42,18 @@ public struct KeyLoss: Equatable, Sendable {
         self.until = until
     }
 
-    /// When a rule took effect; nil while it has not.
-    public func effectiveTime(of rule: LongTimeout, _ time: TimeScale, at now: WallTime) -> WallTime? {
-        let deadline = WallTime(nanoseconds: self.since.nanoseconds &+ time.span(of: rule))
+    /// Returns when a timeout that began with the outage expired, or nil if it has not.
+    public func passedDeadline(of rule: ScalableTimeout, scale time: TimeScale, at now: WallTime) -> WallTime? {
+        let deadline = WallTime(nanoseconds: self.since.nanoseconds &+ time.scaledDuration(of: rule))
         return deadline <= now ? deadline : nil
     }
 
-    public func rejection(of key: String) -> KMSKeyRejection {
+    public func kmsError(for key: String) -> KMSKeyRejection {
         switch self.cause {
         case .disabled: KMSKeyRejection("DisabledException", "\(key) is disabled.")
         case .pendingDeletion:
             KMSKeyRejection("KMSInvalidStateException", "\(key) is pending deletion.")
-        case .deleted: .missing(key)
+        case .deleted: .keyNotFound(key)
         }
     }
 }
@@ -69,15 +69,15 @@ public struct KMSKeyRejection: Equatable, Sendable {
     }
 
     /// Returns the error for an unknown key or alias ARN.
-    public static func missing(_ arn: String) -> KMSKeyRejection {
+    public static func keyNotFound(_ arn: String) -> KMSKeyRejection {
         let text =
-            KeyARN.isAlias(arn) ? "Alias \(arn) is not found." : "Key '\(arn)' does not exist"
+            KMSKeyARN.isAlias(arn) ? "Alias \(arn) is not found." : "Key '\(arn)' does not exist"
         return KMSKeyRejection("NotFoundException", text)
     }
 
     /// Returns the error for an ARN of another region.
     public static func wrongRegion(_ arn: String) -> KMSKeyRejection {
-        KMSKeyRejection("NotFoundException", "Invalid arn \(KeyARN.region(of: arn) ?? arn)")
+        KMSKeyRejection("NotFoundException", "Invalid arn \(KMSKeyARN.region(of: arn) ?? arn)")
     }
 
     /// Returns the error as DynamoDB words it; `region` is that of the replica that needs the key.
@@ -109,33 +109,33 @@ public struct TableArchival: Equatable, Sendable {
 }
 
 /// The ways to name a key: by its id, by an alias, or by the ARN of either.
-public enum KeyARN {
+public enum KMSKeyARN {
     /// The alias of the AWS managed key for DynamoDB.
     public static let managedAlias = "alias/aws/dynamodb"
 
-    public static func managedID(in region: String) -> String {
+    public static func awsManagedKeyID(in region: String) -> String {
         ResourceID(of: "\(region)/\(self.managedAlias)").text
     }
 
-    public static func managed(in region: String) -> String {
-        self.arn(self.managedID(in: region), in: region)
+    public static func awsManagedKeyARN(in region: String) -> String {
+        self.makeARN(self.awsManagedKeyID(in: region), in: region)
     }
 
     /// Returns the ARN of a key ID or alias; an ARN is returned unchanged.
-    public static func arn(_ name: String, in region: String) -> String {
+    public static func makeARN(_ name: String, in region: String) -> String {
         guard !name.utf8.starts(with: "arn:".utf8) else { return name }
         let kind = name.utf8.starts(with: "alias/".utf8) ? "" : "key/"
-        return "arn:aws:kms:\(region):\(OwnAccount.id):\(kind)\(name)"
+        return "arn:aws:kms:\(region):\(EmulatedAccount.id):\(kind)\(name)"
     }
 
     /// Returns an ARN's region, or nil if the text is not an ARN.
-    public static func region(of arn: String) -> String? { self.parts(arn).map { String($0[3]) } }
+    public static func region(of arn: String) -> String? { self.splitComponents(arn).map { String($0[3]) } }
 
     public static func isAlias(_ arn: String) -> Bool {
-        self.parts(arn)?[5].utf8.starts(with: "alias/".utf8) == true
+        self.splitComponents(arn)?[5].utf8.starts(with: "alias/".utf8) == true
     }
 
-    private static func parts(_ arn: String) -> [Substring]? {
+    private static func splitComponents(_ arn: String) -> [Substring]? {
         let parts = arn.split(separator: ":", maxSplits: 5, omittingEmptySubsequences: false)
         return parts.count == 6 && parts[0] == "arn" ? parts : nil
     }

@@ -16,21 +16,21 @@ public struct KeyRange: Hashable, Sendable {
     }
 
     /// All keys of these tokens, both included.
-    public init(first: Token, last: Token) {
+    public init(first: HashToken, last: HashToken) {
         precondition(first <= last)
         self.start = KeyBoundary(first)
         self.end = last == .max ? nil : KeyBoundary(last + 1)
     }
 
     /// The lowest and the highest token of which it has keys.
-    public var first: Token { self.start.token }
-    public var last: Token {
+    public var first: HashToken { self.start.token }
+    public var last: HashToken {
         guard let end = self.end else { return .max }
         return end.rest.isEmpty ? end.token - 1 : end.token
     }
 
     public func contains(_ key: [UInt8]) -> Bool {
-        !self.start.isAbove(key) && self.end?.isAbove(key) != false
+        !self.start.isAfterKey(key) && self.end?.isAfterKey(key) != false
     }
 
     /// Whether the range contains the first key after a boundary.
@@ -74,7 +74,7 @@ public struct KeyRange: Hashable, Sendable {
     public static func splitEvenly(_ count: Int) -> [KeyRange] {
         precondition(count >= 1)
         // `index · 2⁶⁴ / count`, rounded down.
-        func first(_ index: Int) -> Token {
+        func first(_ index: Int) -> HashToken {
             UInt64(count).dividingFullWidth((high: UInt64(index), low: 0)).quotient
         }
         return (0..<count).map { index in
@@ -84,12 +84,12 @@ public struct KeyRange: Hashable, Sendable {
 
     public func encode(into writer: inout ByteWriter) {
         self.start.encode(into: &writer)
-        writer.optional(self.end) { $1.encode(into: &$0) }
+        writer.writeOptional(self.end) { $1.encode(into: &$0) }
     }
 
     public init(from reader: inout ByteReader) throws(DecodingError) {
         let start = try KeyBoundary(from: &reader)
-        let end = try reader.bool() ? try KeyBoundary(from: &reader) : nil
+        let end = try reader.readBool() ? try KeyBoundary(from: &reader) : nil
         guard let range = KeyRange(start: start, end: end) else {
             throw DecodingError(offset: reader.offset)
         }

@@ -16,7 +16,7 @@ public enum LogLinearBuckets {
     }
 
     /// The middle of a bucket's values; one beyond ``last`` counts as that.
-    public static func middle(of bucket: Int) -> UInt64 {
+    public static func midpoint(ofBucket bucket: Int) -> UInt64 {
         guard bucket >= 2 * self.half else { return UInt64(bucket) }
         let bucket = min(bucket, self.last)
         let shift = UInt64(bucket / self.half - 1)

@@ -22,10 +22,10 @@ public struct ReplicationDelay: Hashable, Sendable {
     /// Returns the earliest send time of a change, ignoring the changes before it.
     ///
     /// `link` seeds the jitter separately for each partition and destination.
-    public func releaseTime(committedAt instant: Instant, link: UInt64) -> Instant {
+    public func earliestSendTime(committedAt instant: Instant, link: UInt64) -> Instant {
         guard self.jitter > 0 else { return instant + self.delay }
         let interval = instant.nanoseconds / self.jitter
         var random = SplitMix64(seed: link &* 0x9E37_79B9_7F4A_7C15 ^ interval)
-        return instant + self.delay + random.below(self.jitter + 1)
+        return instant + self.delay + random.next(below: self.jitter + 1)
     }
 }

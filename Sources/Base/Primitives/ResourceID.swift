@@ -41,6 +41,6 @@ public struct ResourceID: Hashable, Sendable {
 }
 
 /// The single AWS account that owns all resources.
-public enum OwnAccount {
+public enum EmulatedAccount {
     public static let id = "000000000000"
 }

@@ -18,12 +18,12 @@ public struct SWARWord {
 
     /// Bytes less than `limit`, which is at most 0x80.
     @inlinable @inline(__always)
-    public func below(_ limit: UInt8) -> UInt64 {
+    public func matchBytes(below limit: UInt8) -> UInt64 {
         (self.bytes &- Self.ones &* UInt64(limit)) & ~self.bytes & Self.tops
     }
 
     @inlinable @inline(__always)
-    public func equal(to byte: UInt8) -> UInt64 {
+    public func matchBytes(equalTo byte: UInt8) -> UInt64 {
         let rest = self.bytes ^ (Self.ones &* UInt64(byte))
         return (rest &- Self.ones) & ~rest & Self.tops
     }
@@ -40,7 +40,7 @@ public struct SWARWord {
 
     /// Which of the eight bytes a test found first; not for zero.
     @inlinable @inline(__always)
-    public static func first(_ found: UInt64) -> Int { found.trailingZeroBitCount / 8 }
+    public static func firstMatchIndex(_ found: UInt64) -> Int { found.trailingZeroBitCount / 8 }
 }
 
 /// Skips ordinary text in blocks of sixteen bytes.
@@ -49,7 +49,7 @@ public enum SIMDBlockScan {
 
     /// Returns the offset of the first block that fails `test` or is incomplete.
     @inlinable @inline(__always)
-    public static func skip(
+    public static func skipBlocks(
         _ text: UnsafeRawBufferPointer,
         from start: Int,
         while test: (UnsafeRawPointer) -> Bool

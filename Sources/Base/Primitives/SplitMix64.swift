@@ -14,13 +14,13 @@ public struct SplitMix64: RandomNumberGenerator, Sendable {
     }
 
     /// A number in `0..<bound`; `bound` must be positive.
-    public mutating func below(_ bound: UInt64) -> UInt64 {
+    public mutating func next(below bound: UInt64) -> UInt64 {
         precondition(bound > 0)
         return self.next().multipliedFullWidth(by: bound).high
     }
 
     /// True `numerator` times out of `denominator` on average.
     public mutating func chance(_ numerator: UInt64, outOf denominator: UInt64) -> Bool {
-        self.below(denominator) < numerator
+        self.next(below: denominator) < numerator
     }
 }

@@ -1,7 +1,7 @@
 /// The factor by which DynamoDB's timeouts of hours and days are shortened.
 ///
 /// No clock runs faster: leases, elections, round trips and timestamps are unaffected. Only each
-/// ``LongTimeout`` is divided.
+/// ``ScalableTimeout`` is divided.
 public struct TimeScale: Hashable, Sendable {
     public let factor: UInt64
 
@@ -32,24 +32,24 @@ public struct TimeScale: Hashable, Sendable {
     public var text: String { self == .real ? "real" : "×\(self.factor)" }
 
     /// Returns a timeout's scaled duration.
-    public func span(of rule: LongTimeout) -> Nanoseconds {
+    public func scaledDuration(of rule: ScalableTimeout) -> Nanoseconds {
         max(rule.span / self.factor, Self.spanMin)
     }
 
     /// Scales a user-specified duration if it is at least an hour.
-    public func span(written: Nanoseconds) -> Nanoseconds {
-        written < Self.hour ? written : written / self.factor
+    public func scaledDuration(ofUserValue: Nanoseconds) -> Nanoseconds {
+        ofUserValue < Self.hour ? ofUserValue : ofUserValue / self.factor
     }
 
     /// Returns the duration in DynamoDB that a scaled duration represents.
-    public func unscaled(_ span: Nanoseconds) -> Nanoseconds {
+    public func unscaledDuration(_ span: Nanoseconds) -> Nanoseconds {
         let (product, overflows) = span.multipliedReportingOverflow(by: self.factor)
         return overflows ? .max : product
     }
 }
 
 /// The timeouts that ``TimeScale`` shortens.
-public enum LongTimeout: Sendable {
+public enum ScalableTimeout: Sendable {
     /// The time until a replica without replication permission becomes a standalone table.
     case denial
     /// The time until a strong table's denied replica is permanently lost.

@@ -44,12 +44,12 @@ public struct TransactionID: Hashable, Comparable, Sendable {
     }
 
     public func encode(into writer: inout ByteWriter) {
-        writer.u64(self.time)
-        writer.u64(self.number)
+        writer.writeU64(self.time)
+        writer.writeU64(self.number)
     }
 
     public init(from reader: inout ByteReader) throws(DecodingError) {
-        self.time = try reader.u64()
-        self.number = try reader.u64()
+        self.time = try reader.readU64()
+        self.number = try reader.readU64()
     }
 }

@@ -16,15 +16,15 @@ public enum XXHash64 {
         var offset = 0
         var result: UInt64
         if bytes.count >= 32 {
-            result = self.stripes(bytes, seed: seed, offset: &offset)
+            result = self.hashStripes(bytes, seed: seed, offset: &offset)
         } else {
             result = seed &+ self.prime5
         }
         result &+= UInt64(bytes.count)
-        return self.finish(bytes, from: offset, result)
+        return self.finalizeHash(bytes, from: offset, state: result)
     }
 
-    private static func stripes(
+    private static func hashStripes(
         _ bytes: UnsafeRawBufferPointer,
         seed: UInt64,
         offset: inout Int
@@ -34,30 +34,30 @@ public enum XXHash64 {
         var c = seed
         var d = seed &- self.prime1
         while offset + 32 <= bytes.count {
-            a = self.round(a, self.word(bytes, offset))
-            b = self.round(b, self.word(bytes, offset + 8))
-            c = self.round(c, self.word(bytes, offset + 16))
-            d = self.round(d, self.word(bytes, offset + 24))
+            a = self.mixLane(a, input: self.loadUInt64(bytes, at: offset))
+            b = self.mixLane(b, input: self.loadUInt64(bytes, at: offset + 8))
+            c = self.mixLane(c, input: self.loadUInt64(bytes, at: offset + 16))
+            d = self.mixLane(d, input: self.loadUInt64(bytes, at: offset + 24))
             offset += 32
         }
-        var result = self.rotate(a, 1) &+ self.rotate(b, 7)
-        result = result &+ self.rotate(c, 12) &+ self.rotate(d, 18)
+        var result = self.rotateLeft(a, by: 1) &+ self.rotateLeft(b, by: 7)
+        result = result &+ self.rotateLeft(c, by: 12) &+ self.rotateLeft(d, by: 18)
         for lane in [a, b, c, d] {
-            result = (result ^ self.round(0, lane)) &* self.prime1 &+ self.prime4
+            result = (result ^ self.mixLane(0, input: lane)) &* self.prime1 &+ self.prime4
         }
         return result
     }
 
-    private static func finish(
+    private static func finalizeHash(
         _ bytes: UnsafeRawBufferPointer,
         from start: Int,
-        _ value: UInt64
+        state value: UInt64
     ) -> UInt64 {
         var offset = start
         var result = value
         while offset + 8 <= bytes.count {
-            result ^= self.round(0, self.word(bytes, offset))
-            result = self.rotate(result, 27) &* self.prime1 &+ self.prime4
+            result ^= self.mixLane(0, input: self.loadUInt64(bytes, at: offset))
+            result = self.rotateLeft(result, by: 27) &* self.prime1 &+ self.prime4
             offset += 8
         }
         if offset + 4 <= bytes.count {
@@ -65,12 +65,12 @@ public enum XXHash64 {
                 littleEndian: bytes.loadUnaligned(fromByteOffset: offset, as: UInt32.self)
             )
             result ^= UInt64(half) &* self.prime1
-            result = self.rotate(result, 23) &* self.prime2 &+ self.prime3
+            result = self.rotateLeft(result, by: 23) &* self.prime2 &+ self.prime3
             offset += 4
         }
         while offset < bytes.count {
             result ^= UInt64(bytes[offset]) &* self.prime5
-            result = self.rotate(result, 11) &* self.prime1
+            result = self.rotateLeft(result, by: 11) &* self.prime1
             offset += 1
         }
         result = (result ^ (result >> 33)) &* self.prime2
@@ -78,15 +78,15 @@ public enum XXHash64 {
         return result ^ (result >> 32)
     }
 
-    private static func round(_ lane: UInt64, _ input: UInt64) -> UInt64 {
-        self.rotate(lane &+ input &* self.prime2, 31) &* self.prime1
+    private static func mixLane(_ lane: UInt64, input: UInt64) -> UInt64 {
+        self.rotateLeft(lane &+ input &* self.prime2, by: 31) &* self.prime1
     }
 
-    private static func rotate(_ value: UInt64, _ bits: UInt64) -> UInt64 {
+    private static func rotateLeft(_ value: UInt64, by bits: UInt64) -> UInt64 {
         (value << bits) | (value >> (64 - bits))
     }
 
-    private static func word(_ bytes: UnsafeRawBufferPointer, _ offset: Int) -> UInt64 {
+    private static func loadUInt64(_ bytes: UnsafeRawBufferPointer, at offset: Int) -> UInt64 {
         UInt64(littleEndian: bytes.loadUnaligned(fromByteOffset: offset, as: UInt64.self))
     }
 }

@@ -24,7 +24,7 @@ public enum CommandCatalog {
         guard case .run(let command) = parsed else {
             throw ClusterError("the words name no fault", hint: "atoll fault --help lists them.")
         }
-        var request = try FaultCommand.request(command)
+        var request = try FaultCommand.makeRequest(from: command)
         request.usesFormerName = command.alias == "fault pause"
         return request
     }

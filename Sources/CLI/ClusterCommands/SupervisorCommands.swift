@@ -17,33 +17,33 @@ public struct SupervisorCommands {
         } catch {
             guard command.spec.name == "diff", command.alias == nil else { throw error }
             // A comparison that could not run is inconclusive, not a difference.
-            console.error(error.message, hint: error.hint)
+            console.printError(error.message, hint: error.hint)
             return ExitCode.inconclusive
         }
     }
 
     /// Calls a route, and prints its response as JSON or through `text`.
-    func show<Request, Response>(
+    func callAndPrint<Request, Response>(
         _ route: Route<Request, Response>,
         _ request: Request = Request(),
         text: (Response, TextStyle) -> String
     ) throws(ClusterError) -> Int32 {
-        let reply = try self.call(route, request)
+        let reply = try self.callSupervisor(route, request)
         let view = text(reply.value, self.console.style)
         self.console.print(reply.json, for: self.command, or: view)
         return ExitCode.success
     }
 
     /// Calls a route; with `--json`, it also prints an error response.
-    func call<Request, Response>(
+    func callSupervisor<Request, Response>(
         _ route: Route<Request, Response>,
         _ request: Request = Request(),
         timeoutMilliseconds: Int = 60_000
     ) throws(ClusterError) -> ControlClient.Reply<Response> {
-        switch try self.client.attempt(route, request, timeoutMilliseconds: timeoutMilliseconds) {
+        switch try self.client.callReturningResult(route, request, timeoutMilliseconds: timeoutMilliseconds) {
         case .success(let reply): return reply
         case .failure(let error):
-            if self.command.has("--json") { self.console.print(error.details) }
+            if self.command.hasOption("--json") { self.console.print(error.details) }
             throw ClusterError(error.message, hint: error.hint ?? "")
         }
     }
@@ -52,38 +52,38 @@ public struct SupervisorCommands {
         let (command, console) = (self.command, self.console)
         switch command.spec.name {
         case "down": return try DownCommand.run(command, console)
-        case "status": return try self.status()
+        case "status": return try self.showStatus()
         case "cluster upgrade": return try UpgradeCommand.run(command, console)
-        case "tables": return try self.tables()
-        case "requests": return try self.requests()
-        case "lag": return try self.lag()
-        case "conflicts": return try self.conflicts()
+        case "tables": return try self.showTables()
+        case "requests": return try self.showRequests()
+        case "lag": return try self.showLag()
+        case "conflicts": return try self.showConflicts()
         case "transactions":
-            return try self.show(SupervisorAPI.transactions) { TransactionView($0, $1).text }
+            return try self.callAndPrint(SupervisorAPI.transactions) { TransactionView($0, $1).text }
         case "streams":
-            let request = SupervisorAPI.StreamsRequest { $0.table = command.positional(0) }
-            return try self.show(SupervisorAPI.streams, request) { StreamTable($0, $1).text }
-        case "stream roll": return try self.rollShards()
+            let request = SupervisorAPI.StreamsRequest { $0.table = command.positional(at: 0) }
+            return try self.callAndPrint(SupervisorAPI.streams, request) { StreamStatusView($0, $1).text }
+        case "stream roll": return try self.rollOverStreamShards()
         case "partitions":
-            return try self.show(SupervisorAPI.partitions, self.filter) {
+            return try self.callAndPrint(SupervisorAPI.partitions, self.filter) {
                 PartitionView($0, $1).text
             }
-        case "ring", "ring locate": return try self.ring()
-        case "load", "load status": return try self.load()
+        case "ring", "ring locate": return try self.showRing()
+        case "load", "load status": return try self.runLoadCommand()
         case "dax":
-            return try self.show(SupervisorAPI.daxUse, .init { $0.region = self.filter.region }) {
+            return try self.callAndPrint(SupervisorAPI.daxUse, .init { $0.region = self.filter.region }) {
                 CacheView($0, $1, clusterOption: command.clusterOption).text
             }
         case "dax flush": return try self.flushCaches()
-        case "route": return try self.route()
-        case "route on", "route off": return try self.switchRoute()
-        case "capacity": return try self.capacity()
+        case "route": return try self.showRouting()
+        case "route on", "route off": return try self.toggleRegionRouting()
+        case "capacity": return try self.showCapacity()
         case "partition split", "partition merge":
             return try RepartitionCommand(command: command, console: console, client: self.client).run()
-        case "alarms": return try self.alarms()
+        case "alarms": return try self.showAlarms()
         case "alarm route":
             return try AlarmsCommand(command: command, console: console, client: self.client)
-                .route()
+                .setNotificationRoute()
         case "triggers":
             return try TriggersCommand(command: command, console: console, client: self.client)
                 .run()
@@ -93,14 +93,14 @@ public struct SupervisorCommands {
         case "node add", "node remove", "node replace", "cluster plan", "cluster apply",
             "cluster wait":
             return try MembershipChangeCommand(command: command, console: console, client: self.client).run()
-        case "diff": return try self.diff()
+        case "diff": return try self.diffReplicas()
         case "faults":
-            return try self.show(SupervisorAPI.faults) {
-                FaultView($1, clusterOption: command.clusterOption).list($0.faults)
+            return try self.callAndPrint(SupervisorAPI.faults) {
+                FaultView($1, clusterOption: command.clusterOption).renderFaultList($0.faults)
             }
         case "fault random": return try NemesisCommand.run(command, console)
-        case "pending": return try self.pending()
-        case "deliver": return try self.deliver()
+        case "pending": return try self.showPendingChanges()
+        case "deliver": return try self.deliverPendingChanges()
         case "heal": return try HealCommand.run(command, console)
         case "topology check", "topology show": return TopologyCommand.run(command, console)
         default: return try FaultCommand.run(command, console)
@@ -111,21 +111,21 @@ public struct SupervisorCommands {
         get throws(ClusterError) { try ControlClient(for: self.command) }
     }
 
-    private func lag() throws(ClusterError) -> Int32 {
+    private func showLag() throws(ClusterError) -> Int32 {
         var seconds: Int?
-        if let text = self.command.value("--window") {
-            let span = try OptionValue.duration("--window", text)
+        if let text = self.command.optionValue("--window") {
+            let span = try OptionValueParser.parseDuration(option: "--window", text: text)
             guard span == 10_000_000_000 || span == 60_000_000_000 else {
                 throw ClusterError("--window \(text) is not supported", hint: "Use 10s or 60s.")
             }
             seconds = Int(span / 1_000_000_000)
         }
-        guard self.command.has("--indexes") else {
-            return try self.show(SupervisorAPI.lag) {
+        guard self.command.hasOption("--indexes") else {
+            return try self.callAndPrint(SupervisorAPI.lag) {
                 LagView(report: $0, style: $1, seconds: seconds).text
             }
         }
-        return try self.show(SupervisorAPI.indexLag) { indexes, style in
+        return try self.callAndPrint(SupervisorAPI.indexLag) { indexes, style in
             var view = LagView(
                 report: .init { $0.lag = indexes.lag },
                 style: style,
@@ -136,99 +136,99 @@ public struct SupervisorCommands {
         }
     }
 
-    private func conflicts() throws(ClusterError) -> Int32 {
-        if let id = self.command.positional(0) {
-            return try self.show(SupervisorAPI.conflict, .init { $0.id = id }) {
-                ConflictView(style: $1).details($0)
+    private func showConflicts() throws(ClusterError) -> Int32 {
+        if let id = self.command.positional(at: 0) {
+            return try self.callAndPrint(SupervisorAPI.conflict, .init { $0.id = id }) {
+                ConflictView(style: $1).renderDetails($0)
             }
         }
-        let limit = self.command.value("--limit") ?? "50"
+        let limit = self.command.optionValue("--limit") ?? "50"
         guard let number = Int(limit), number > 0 else {
             throw ClusterError(
                 "--limit \(limit) is not a positive number",
                 hint: "For example: --limit 10"
             )
         }
-        let table = self.command.value("--table")
+        let table = self.command.optionValue("--table")
         let request = SupervisorAPI.ConflictsRequest {
             ($0.limit, $0.table) = (max(number, ConflictCauses.groupedMax), table)
         }
-        let reply = try self.call(SupervisorAPI.conflicts, request)
+        let reply = try self.callSupervisor(SupervisorAPI.conflicts, request)
         let causes = ConflictCauses(reply.value)
-        var json = reply.json.adding(LossCauseView.json(causes.causes))
-        json["conflicts"] = .array(Array(reply.json.list("conflicts").prefix(number)))
+        var json = reply.json.addingMembers(LostWriteCauseView.encodeCauses(causes.causes))
+        json["conflicts"] = .array(Array(reply.json.arrayMember("conflicts").prefix(number)))
         json["notes"] = .array(causes.notes.map(JSONValue.string))
         let view = ConflictView(style: self.console.style)
-        let text = view.list(reply.value, limit: number, table: table, causes)
+        let text = view.renderList(reply.value, limit: number, table: table, causes: causes)
         self.console.print(json, for: self.command, or: text)
         return ExitCode.success
     }
 
     private var filter: SupervisorAPI.TableFilter {
         .init {
-            ($0.table, $0.region) = (self.command.positional(0), self.command.value("--region"))
+            ($0.table, $0.region) = (self.command.positional(at: 0), self.command.optionValue("--region"))
         }
     }
 
-    private func ring() throws(ClusterError) -> Int32 {
-        guard let table = self.command.positional(0), let key = self.command.positional(1) else {
+    private func showRing() throws(ClusterError) -> Int32 {
+        guard let table = self.command.positional(at: 0), let key = self.command.positional(at: 1) else {
             var filter = self.filter
-            filter.table = self.command.value("--table")
-            return try self.show(SupervisorAPI.ring, filter) {
-                RingView.text($0, isOfOneTable: filter.table != nil, $1)
+            filter.table = self.command.optionValue("--table")
+            return try self.callAndPrint(SupervisorAPI.ring, filter) {
+                RingView.renderRing($0, isOfOneTable: filter.table != nil, style: $1)
             }
         }
         let request = SupervisorAPI.LocateRequest {
-            ($0.table, $0.key, $0.index) = (table, key, self.command.value("--index"))
+            ($0.table, $0.key, $0.index) = (table, key, self.command.optionValue("--index"))
         }
-        return try self.show(SupervisorAPI.locate, request, text: RingView.text)
+        return try self.callAndPrint(SupervisorAPI.locate, request, text: RingView.renderKeyLocation)
     }
 
     private func flushCaches() throws(ClusterError) -> Int32 {
         let reply = try self.client.call(SupervisorAPI.flushDax, self.filter)
-        let text = CacheView.flushed(reply.value, self.console.style)
+        let text = CacheView.renderFlushResult(reply.value, style: self.console.style)
         self.console.print(reply.json, for: self.command, or: text)
         return reply.value.unconfirmed.isEmpty ? ExitCode.success : ExitCode.failed
     }
 
-    private func capacity() throws(ClusterError) -> Int32 {
-        let span = try OptionValue.duration("--since", self.command.value("--since") ?? "60s")
+    private func showCapacity() throws(ClusterError) -> Int32 {
+        let span = try OptionValueParser.parseDuration(option: "--since", text: self.command.optionValue("--since") ?? "60s")
         let request = SupervisorAPI.CapacityRequest {
             ($0.table, $0.region) = (self.filter.table, self.filter.region)
             $0.last = span / 1_000_000_000
         }
-        return try self.show(SupervisorAPI.capacity, request) {
+        return try self.callAndPrint(SupervisorAPI.capacity, request) {
             CapacityView(report: $0, style: $1, isOfOneTable: request.table != nil).text
         }
     }
 
-    private func rollShards() throws(ClusterError) -> Int32 {
+    private func rollOverStreamShards() throws(ClusterError) -> Int32 {
         let request = SupervisorAPI.RollRequest {
             ($0.table, $0.region) = (self.command.positionals[0], self.filter.region)
         }
         let reply = try self.client.call(SupervisorAPI.rollShards, request)
         let lines = reply.value.rolled.map {
-            "\($0.region): \(DisplayFormat.count($0.shards, "shard")) closed and replaced\n"
+            "\($0.region): \(DisplayFormat.pluralize($0.shards, "shard")) closed and replaced\n"
         }
         self.console.print(reply.json, for: self.command, or: lines.joined())
         return ExitCode.success
     }
 
-    private func diff() throws(ClusterError) -> Int32 {
+    private func diffReplicas() throws(ClusterError) -> Int32 {
         // The deprecated "verify" has its own route, and exits 1 where "diff" is inconclusive.
         let isVerify = self.command.alias == "verify"
         var request = SupervisorAPI.DiffRequest()
-        (request.table, request.among) = (self.filter.table, self.command.value("--regions"))
-        if let text = self.command.value("--wait") {
-            request.waitMs = try OptionValue.duration("--wait", text) / 1_000_000
+        (request.table, request.among) = (self.filter.table, self.command.optionValue("--regions"))
+        if let text = self.command.optionValue("--wait") {
+            request.waitMs = try OptionValueParser.parseDuration(option: "--wait", text: text) / 1_000_000
         }
-        let reply = try self.call(
+        let reply = try self.callSupervisor(
             isVerify ? SupervisorAPI.verify : SupervisorAPI.diff,
             request,
             timeoutMilliseconds: Int(request.waitMs ?? 0) + 60_000
         )
         let among = request.among.map { " --regions \($0)" } ?? ""
-        let view = ComparisonView(
+        let view = ReplicaDiffView(
             reply.value,
             style: self.console.style,
             arguments: (request.table.map { " \($0)" } ?? "") + among,

@@ -118,7 +118,7 @@ public enum DataTransferCommands {
         // Cleanup must also run after a closed pipe or a termination signal.
         _ = signal(SIGPIPE, SIG_IGN)
         do throws(ClusterError) {
-            return try Interrupt.withHandler(also: [SIGTERM]) { () throws(ClusterError) in
+            return try InterruptSignal.withHandler(also: [SIGTERM]) { () throws(ClusterError) in
                 try self.run(command, reporter)
             }
         } catch {
@@ -132,11 +132,11 @@ public enum DataTransferCommands {
         guard command.spec.verb != "import" else { return try ImportCommand(command, reporter).run() }
         let context = try DataCommandContext(command, reporter)
         switch command.spec.name {
-        case "backup create": try BackupCommand(context: context).create()
+        case "backup create": try BackupCommand(context: context).createBackup()
         case "backup on": try BackupCommand(context: context).setPITR(enabled: true)
         case "backup off": try BackupCommand(context: context).setPITR(enabled: false)
-        case "backup delete": try BackupCommand(context: context).delete()
-        case "backups": try BackupCommand(context: context).list()
+        case "backup delete": try BackupCommand(context: context).deleteBackup()
+        case "backups": try BackupCommand(context: context).listBackups()
         case "backup restore": try RestoreCommand(context: context).run()
         default: try ExportCommand(context).run()
         }

@@ -71,7 +71,7 @@ import Primitives
         var outcome = try await self.execute(action, in: scope)
         scope["it"] = outcome.value
         if let select = action["select"] { scope["it"] = scope.fill(select) }
-        if let plus = action["plus"] { scope["it"] = outer.fill(plus).adding(scope["it"]) }
+        if let plus = action["plus"] { scope["it"] = outer.fill(plus).addingMembers(scope["it"]) }
         if let minus = action["minus"] { scope["it"] = scope["it"].subtracting(outer.fill(minus)) }
         outcome.value = scope["it"]
         if let log = action["log"] { outcome.log = log == "" ? [] : [scope.text(log)] }
@@ -114,7 +114,7 @@ import Primitives
         case "value": return Outcome(value: scope[name])
         case "clock": return Outcome(value: .integer(self.loop.now / 1_000))
         case "http": return Outcome(value: try await self.send(scope.fill(action)))
-        case "do": return try await self.run(action.list("do"), in: &scope)
+        case "do": return try await self.run(action.arrayMember("do"), in: &scope)
         case "each": return try await self.iterate(action, in: scope)
         case "sleep":
             await self.loop.sleep(milliseconds: scope[name].uint64 ?? 0)
@@ -142,13 +142,13 @@ import Primitives
                 var scope = outer
                 (scope["key"], scope["item"]) = (.string(entry.name), entry.value)
                 do throws(ClusterError) {
-                    let outcome = try await self.run(action.list("do"), in: &scope)
+                    let outcome = try await self.run(action.arrayMember("do"), in: &scope)
                     results[index] = .success(outcome)
                 } catch {
                     results[index] = .failure(error)
                 }
             }
-            if action["concurrent"] == true { MainLoop.start(body) } else { await body() }
+            if action["concurrent"] == true { MainLoop.startTask(body) } else { await body() }
             if case .failure(let error) = results[index] { throw error }
         }
         while results.contains(where: { $0 == nil }) { await self.loop.sleep(milliseconds: 5) }

@@ -6,7 +6,7 @@ import TemporaryClusters
 /// Reads the cluster's state, and renders it as a demo's regions or as its table's partitions.
 @MainLoop struct ClusterView {
     let demo: Demo
-    let cluster: RunCluster
+    let cluster: TestClusterHandle
     let runner: ActionRunner
     let style: TextStyle
 

@@ -3,7 +3,7 @@ import JSON
 
 /// One file of `Data/`; the module's README describes its members.
 public struct Demo: Sendable {
-    public static let all = DemoFiles.catalog.list("demos").map(Demo.init)
+    public static let all = DemoFiles.catalog.arrayMember("demos").map(Demo.init)
     /// The regions of a temporary cluster, of which a demo uses as many as it needs.
     static let locations = [
         (region: "us-east-1", place: "Virginia"), (region: "eu-west-1", place: "Ireland"),
@@ -22,11 +22,11 @@ public struct Demo: Sendable {
 
     func text(_ member: String) -> String { self.file[member]?.displayText ?? "" }
 
-    var regions: [String] { Self.locations.prefix(Int(self.file.count("regions"))).map(\.region) }
+    var regions: [String] { Self.locations.prefix(Int(self.file.uint64Member("regions"))).map(\.region) }
 
     /// The demo's own actions and the shared ones, by name.
     var actions: JSONValue {
-        (self.file["actions"] ?? [:]).adding(DemoFiles.catalog["actions"] ?? [:])
+        (self.file["actions"] ?? [:]).addingMembers(DemoFiles.catalog["actions"] ?? [:])
     }
 
     /// The variables with which the demo starts.

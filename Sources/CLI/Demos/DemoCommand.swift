@@ -17,7 +17,7 @@ public enum DemoCommand {
     )
 
     public static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
-        guard let name = command.positional(0) else {
+        guard let name = command.positional(at: 0) else {
             console.print(self.list(console.style))
             return ExitCode.success
         }
@@ -26,7 +26,7 @@ public enum DemoCommand {
             let all = "; available: " + names.joined(separator: ", ")
             throw UsageError(
                 "there is no demo \(name)"
-                    + Suggestion.suffix(for: name, among: names, otherwise: all),
+                    + SpellingSuggestion.didYouMeanSuffix(for: name, among: names, otherwise: all),
                 hint: "\"atoll demo\" describes each one."
             )
         }
@@ -37,8 +37,8 @@ public enum DemoCommand {
             style: console.style,
             isLive: isLive,
             // The prompt for a key appears only in a terminal.
-            isAutomatic: command.has("--auto") || !isLive,
-            pace: command.value("--pace").flatMap { Int($0) } ?? 100
+            isAutomatic: command.hasOption("--auto") || !isLive,
+            pace: command.optionValue("--pace").flatMap { Int($0) } ?? 100
         )
         let failure = try MainLoop.run { loop in await demoRun.run(on: loop) }
         if let failure { throw failure }

@@ -15,7 +15,7 @@ struct DemoRun: Sendable {
 
     /// Returns the error if the demo failed.
     @MainLoop func run(on loop: EventLoop) async -> ClusterError? {
-        var signals: [LoopSignal] = []
+        var signals: [SignalSubscription] = []
         var player: Player?
         let ending = await withCheckedContinuation { (waiter: CheckedContinuation<Ending, Never>) in
             var waiter: CheckedContinuation<Ending, Never>? = waiter
@@ -30,7 +30,7 @@ struct DemoRun: Sendable {
             do throws(ClusterError) {
                 let made = try self.makePlayer(on: loop) { end(.interrupted) }
                 player = made
-                MainLoop.start {
+                MainLoop.startTask {
                     do throws(ClusterError) {
                         try await made.play()
                         end(.played)
@@ -56,7 +56,7 @@ struct DemoRun: Sendable {
         on loop: EventLoop,
         onOutputClosed: @escaping () -> Void
     ) throws(ClusterError) -> Player {
-        let directory = try RunDirectory.temporary()
+        let directory = try RunDirectory.createTemporary()
         let screen = Screen(self.style, isLive: self.isLive)
         screen.onOutputClosed = onOutputClosed
         let pacer = Pacer(isAutomatic: self.isAutomatic, pace: self.pace, on: loop)

@@ -16,7 +16,7 @@ import Topology
     private let directory: RunDirectory
     private let loop: EventLoop
     private var scope: Scope
-    private var cluster: RunCluster?
+    private var cluster: TestClusterHandle?
     /// The number of the step whose actions are running.
     private var runningStep: Int?
     /// Whether the cluster's processes exist, but cannot be stopped yet.
@@ -44,10 +44,10 @@ import Topology
             on: self.loop
         )
         var scope = self.scope
-        _ = try await runner.run(self.demo.file.list("setup"), in: &scope)
+        _ = try await runner.run(self.demo.file.arrayMember("setup"), in: &scope)
         self.scope = scope
         self.screen.removePrompt()
-        let nodes = DisplayFormat.count(cluster.state.nodes.count, "node")
+        let nodes = DisplayFormat.pluralize(cluster.state.nodes.count, "node")
         self.screen.note("This demo runs on a real cluster of \(nodes) on this machine.")
         let view = ClusterView(
             demo: self.demo,
@@ -56,7 +56,7 @@ import Topology
             style: self.screen.style
         )
         self.screen.keep(await view.lines(self.scope))
-        for (number, step) in zip(1..., self.demo.file.list("steps")) {
+        for (number, step) in zip(1..., self.demo.file.arrayMember("steps")) {
             try await self.play(step, number: number, view: view)
         }
         self.screen.suggest(self.demo.next.map { ("atoll " + $0.command, $0.purpose) })
@@ -68,8 +68,8 @@ import Topology
         self.screen.step(number, text: text)
         await self.pacer.waitForStep(text, on: self.screen)
         self.runningStep = number
-        if self.screen.isLive { MainLoop.start { await self.redraw(view, during: number) } }
-        for action in step.list("run") {
+        if self.screen.isLive { MainLoop.startTask { await self.redraw(view, during: number) } }
+        for action in step.arrayMember("run") {
             // The action changes a copy, because the redrawing reads the scope meanwhile.
             var scope = self.scope
             let outcome = try await view.runner.run([action], in: &scope)
@@ -91,7 +91,7 @@ import Topology
         }
     }
 
-    private func startCluster() async throws(ClusterError) -> RunCluster {
+    private func startCluster() async throws(ClusterError) -> TestClusterHandle {
         guard !self.isClosed else { throw ClusterError("the demo was interrupted", hint: "") }
         let text = Array(self.demo.topology.utf8)
         let topology: Topology
@@ -103,7 +103,7 @@ import Topology
         }
         self.isStarting = true
         defer { self.isStarting = false }
-        let cluster = try await RunCluster.start(
+        let cluster = try await TestClusterHandle.start(
             topology,
             in: self.directory,
             isRecorded: false,

@@ -46,11 +46,11 @@ struct ComposeManifest {
 
             services:
             \(self.attach.indented(by: 2))
-            \(nodes.lines(self.service).indented(by: 2))
+            \(nodes.joinedLines(self.renderNodeService).indented(by: 2))
 
             volumes:
               atoll:
-            \(nodes.lines { "  \($0.name):" })
+            \(nodes.joinedLines { "  \($0.name):" })
             """
         let topology = DeploymentFiles.File(name: ContainerLayout.topologyName, bytes: self.source.bytes)
         return DeploymentFiles(main: DeploymentFiles.File("compose.yaml", text), others: [topology])
@@ -62,32 +62,32 @@ struct ComposeManifest {
             atoll:
               <<: *every
               command: \(ContainerLayout.attach)
-              \(self.volumes(of: "atoll"))
+              \(self.renderVolumes(of: "atoll"))
               healthcheck:
                 test: [CMD, bash, -c, ": </dev/tcp/127.0.0.1/\(self.topology.gatewayPort)"]
                 interval: 2s
                 start_period: 60s
               ports:
-            \(ports.lines { "    - \"127.0.0.1:\($0):\($0)\"" })
+            \(ports.joinedLines { "    - \"127.0.0.1:\($0):\($0)\"" })
               depends_on:
-            \(self.topology.nodes.lines { "    - \($0.name)" })
+            \(self.topology.nodes.joinedLines { "    - \($0.name)" })
             """
     }
 
-    private func service(_ node: Topology.Node) -> String {
+    private func renderNodeService(_ node: Topology.Node) -> String {
         """
         \(node.name):
           <<: *every
           command: [agent, \(ContainerLayout.topology), --node, \(node.name), \
         --data, \(ContainerLayout.nodeData)]
-          \(self.volumes(of: node.name))
+          \(self.renderVolumes(of: node.name))
           healthcheck: *ready
         """
     }
 
     /// Returns a service's mounts; the `z` option lets containers share the topology file under
     /// SELinux.
-    private func volumes(of service: String) -> String {
+    private func renderVolumes(of service: String) -> String {
         "volumes: [\"\(service):\(ContainerLayout.volume)\", "
             + "\"./\(ContainerLayout.topologyName):\(ContainerLayout.topology):ro,z\"]"
     }

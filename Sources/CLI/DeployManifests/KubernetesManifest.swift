@@ -41,7 +41,7 @@ struct KubernetesManifest {
             #     kubectl create secret generic \(self.name) --from-file=key=/dev/stdin
             #   kubectl apply -f kubernetes.yaml
             #   kubectl exec \(self.name)-0 -- atoll status
-            \(parts.lines { "---\n" + $0 })
+            \(parts.joinedLines { "---\n" + $0 })
             """
         return DeploymentFiles(main: DeploymentFiles.File("kubernetes.yaml", text))
     }
@@ -70,7 +70,7 @@ struct KubernetesManifest {
           # Nodes must find each other to become ready.
           publishNotReadyAddresses: true
           selector:
-        \(self.labels("node").indented(by: 4))
+        \(self.renderLabels("node").indented(by: 4))
         """
     }
 
@@ -90,11 +90,11 @@ struct KubernetesManifest {
               timeoutSeconds: 5
               failureThreshold: 6
             """
-        return self.statefulSet(
+        return self.renderStatefulSet(
             "\(self.name)-\(region.name)",
             service: self.name + "-nodes",
             replicas: region.nodes.count,
-            labels: self.labels("node", region),
+            labels: self.renderLabels("node", region),
             container: container
         )
     }
@@ -106,16 +106,16 @@ struct KubernetesManifest {
           maxUnavailable: 1
           selector:
             matchLabels:
-        \(self.labels("node", region).indented(by: 6))
+        \(self.renderLabels("node", region).indented(by: 6))
         """
     }
 
     private var attach: String {
-        self.statefulSet(
+        self.renderStatefulSet(
             self.name,
             service: self.name,
             replicas: 1,
-            labels: self.labels("attach"),
+            labels: self.renderLabels("attach"),
             container: """
                 args: \(ContainerLayout.attach)
                 # The gateway listens before any node serves.
@@ -138,10 +138,10 @@ struct KubernetesManifest {
         \(self.objectHeader(apiVersion: "v1", kind: "Service", name: self.name))
         spec:
           selector:
-        \(self.labels("attach").indented(by: 4))
+        \(self.renderLabels("attach").indented(by: 4))
           ports:
             - {name: gateway, port: \(self.topology.gatewayPort)}
-        \(self.topology.regions.lines { "    - {name: region-\($0.name), port: \($0.port)}" })
+        \(self.topology.regions.joinedLines { "    - {name: region-\($0.name), port: \($0.port)}" })
         """
     }
 
@@ -154,12 +154,12 @@ struct KubernetesManifest {
         metadata:
           name: "\(name)"
           labels:
-        \(self.labels().indented(by: 4))
+        \(self.renderLabels().indented(by: 4))
         """
     }
 
     /// Returns the labels with names quoted, because YAML would read a region named `no` as false.
-    private func labels(_ component: String? = nil, _ region: Topology.Region? = nil) -> String {
+    private func renderLabels(_ component: String? = nil, _ region: Topology.Region? = nil) -> String {
         let labels = [
             "app.kubernetes.io/name: atoll",
             "app.kubernetes.io/instance: \"\(self.name)\"",
@@ -169,7 +169,7 @@ struct KubernetesManifest {
         return labels.compactMap { $0 }.joined(separator: "\n")
     }
 
-    private func statefulSet(
+    private func renderStatefulSet(
         _ name: String,
         service: String,
         replicas: Int,
@@ -205,11 +205,11 @@ struct KubernetesManifest {
                   labels:
             \(labels.indented(by: 8))
                 spec:
-            \((self.pod(container) + (replicas > 1 ? spread : "")).indented(by: 6))
+            \((self.renderPodSpec(container) + (replicas > 1 ? spread : "")).indented(by: 6))
             """
     }
 
-    private func pod(_ container: String) -> String {
+    private func renderPodSpec(_ container: String) -> String {
         """
         automountServiceAccountToken: false
         enableServiceLinks: false

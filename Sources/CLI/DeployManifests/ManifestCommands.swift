@@ -20,16 +20,16 @@ public enum ManifestCommands {
             """
     )
 
-    private enum Kind: String, CaseIterable {
+    private enum DeploymentTarget: String, CaseIterable {
         case kubernetes = "--kubernetes"
         case compose = "--compose"
         case systemd = "--systemd"
     }
 
     public static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
-        let kind = try self.kind(of: command)
-        let image = try self.image(of: command, for: kind)
-        let source = try TopologySource.named(command.positional(0) ?? StartCommand.defaultTopology)
+        let kind = try self.parseTarget(of: command)
+        let image = try self.parseImageName(of: command, for: kind)
+        let source = try TopologySource.resolve(nameOrPath: command.positional(at: 0) ?? StartCommand.defaultTopology)
         let manifest =
             switch kind {
             case .kubernetes: try KubernetesManifest(source, image: image).manifest
@@ -37,8 +37,8 @@ public enum ManifestCommands {
             case .systemd: try SystemdManifest(source).manifest
             }
         if kind != .systemd { self.warnOfLimitations(of: source.topology, for: kind, console) }
-        if let folder = command.value("--output") {
-            try self.write(manifest, into: folder, console)
+        if let folder = command.optionValue("--output") {
+            try self.writeFiles(manifest, into: folder, console)
         } else {
             console.print(manifest.main.text)
         }
@@ -46,7 +46,7 @@ public enum ManifestCommands {
     }
 
     /// Warns about features that cannot be used from outside the container.
-    private static func warnOfLimitations(of topology: Topology, for kind: Kind, _ console: Console) {
+    private static func warnOfLimitations(of topology: Topology, for kind: DeploymentTarget, _ console: Console) {
         let warnings = [
             topology.regions.allSatisfy { $0.dax == nil }
                 ? nil : "DAX listens only inside the gateway's container",
@@ -56,18 +56,18 @@ public enum ManifestCommands {
                 ? "the certificate does not cover the Service's name: use kubectl port-forward"
                 : nil,
         ]
-        for case let text? in warnings { console.error("warning: \(text)") }
+        for case let text? in warnings { console.printError("warning: \(text)") }
     }
 
-    private static func kind(of command: ParsedCommand) throws(UsageError) -> Kind {
-        let kinds = Kind.allCases.filter { command.has($0.rawValue) }
+    private static func parseTarget(of command: ParsedCommand) throws(UsageError) -> DeploymentTarget {
+        let kinds = DeploymentTarget.allCases.filter { command.hasOption($0.rawValue) }
         guard let kind = kinds.first, kinds.count == 1 else {
             throw UsageError(
                 "\"atoll topology export\" needs one of --kubernetes, --compose and --systemd",
                 hint: "For example: atoll topology export --kubernetes"
             )
         }
-        guard command.value("--output").map({ !$0.isEmpty }) ?? (kind == .kubernetes) else {
+        guard command.optionValue("--output").map({ !$0.isEmpty }) ?? (kind == .kubernetes) else {
             throw UsageError("\(kind.rawValue) needs a folder", hint: "For example: --output out")
         }
         return kind
@@ -75,14 +75,14 @@ public enum ManifestCommands {
 
     /// Returns the image name, allowing only characters that are safe in quoted YAML and in
     /// Compose.
-    private static func image(of command: ParsedCommand, for kind: Kind) throws(UsageError)
+    private static func parseImageName(of command: ParsedCommand, for kind: DeploymentTarget) throws(UsageError)
         -> String
     {
-        guard let image = command.value("--image") else { return "atoll" }
+        guard let image = command.optionValue("--image") else { return "atoll" }
         guard kind != .systemd else {
             throw UsageError("--systemd takes no --image", hint: "Its script copies the program.")
         }
-        guard (1...512).contains(image.utf8.count), PlainName.isPlain(image, punctuation: "._-/:@") else {
+        guard (1...512).contains(image.utf8.count), NameValidator.isAlphanumeric(image, allowing: "._-/:@") else {
             throw UsageError(
                 "--image is not a valid image name",
                 hint: "For example: --image registry.example.com/atoll:1"
@@ -91,18 +91,18 @@ public enum ManifestCommands {
         return image
     }
 
-    private static func write(_ manifest: DeploymentFiles, into folder: String, _ console: Console)
+    private static func writeFiles(_ manifest: DeploymentFiles, into folder: String, _ console: Console)
         throws(ClusterError)
     {
-        func head(of file: DeploymentFiles.File) -> [Substring] {
+        func firstLines(of file: DeploymentFiles.File) -> [Substring] {
             let bytes = (try? Files.read("\(folder)/\(file.name)")) ?? []
             return String(decoding: bytes.prefix(1_000), as: UTF8.self).split(separator: "\n")
         }
         // The topology beside `deploy` is a verbatim copy, so it has no header line.
         for file in manifest.files
         where Files.exists("\(folder)/\(file.name)")
-            && !head(of: file).contains(where: { $0.hasPrefix(DeploymentFiles.headerPrefix) })
-            && !head(of: manifest.main).contains("topology=\(file.name)")
+            && !firstLines(of: file).contains(where: { $0.hasPrefix(DeploymentFiles.headerPrefix) })
+            && !firstLines(of: manifest.main).contains("topology=\(file.name)")
         {
             throw ClusterError(
                 "\(folder)/\(file.name) already exists and is not from an earlier export",

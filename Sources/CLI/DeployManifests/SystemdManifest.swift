@@ -84,7 +84,7 @@ struct SystemdManifest {
     }
 
     private var scriptHeader: String {
-        let calls = self.topology.hostNames.lines { host in
+        let calls = self.topology.hostNames.joinedLines { host in
             let nodes = self.topology.nodes.filter { $0.host == host }
             return "  visit \(host) " + nodes.map(\.name).joined(separator: " ")
         }

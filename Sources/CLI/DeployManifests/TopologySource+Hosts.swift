@@ -9,7 +9,7 @@ extension TopologySource {
     ///
     /// The YAML is regenerated from parsed values, because the original may use any style.
     func assigningHosts(_ host: (Topology.Node) -> String) throws(ClusterError) -> TopologySource {
-        guard case .mapping(let entries) = (try? YAMLParser.document(in: self.bytes))?.content
+        guard case .mapping(let entries) = (try? YAMLParser.parseDocument(in: self.bytes))?.content
         else { preconditionFailure("a topology is a mapping") }
         // A durability setting chosen for one machine does not account for hosts that lose power.
         let dropped = ["name", "hosts"] + (self.topology.hasHosts ? [] : ["durability"])
@@ -17,16 +17,16 @@ extension TopologySource {
         let text = """
             \(DeploymentFiles.header)
             name: \(self.topology.name)
-            \(kept.lines(Self.blockYAML))
+            \(kept.joinedLines(Self.blockYAML))
             hosts:
-            \(self.topology.nodes.lines { "  \($0.name): \(host($0))" })
+            \(self.topology.nodes.joinedLines { "  \($0.name): \(host($0))" })
 
             """
         do throws(TopologyError) {
             return try TopologySource(yaml: Array(text.utf8), path: self.topology.path)
         } catch {
             // Omit line numbers, which refer to generated text that the user has not seen.
-            let messages = error.diagnostics.lines { "\($0.path): \($0.message)" }
+            let messages = error.diagnostics.joinedLines { "\($0.path): \($0.message)" }
             throw ClusterError(messages, hint: "An export gives every node a host.")
         }
     }
@@ -35,9 +35,9 @@ extension TopologySource {
     private static func blockYAML(_ entry: YAMLEntry) -> String {
         switch entry.value.content {
         case .sequence(let items) where !items.isEmpty:
-            "\(entry.key):\n" + items.lines { "  - " + self.flowYAML($0) }
+            "\(entry.key):\n" + items.joinedLines { "  - " + self.flowYAML($0) }
         case .mapping(let entries) where !entries.isEmpty:
-            "\(entry.key):\n" + entries.lines { "  " + self.flowYAML($0) }
+            "\(entry.key):\n" + entries.joinedLines { "  " + self.flowYAML($0) }
         case .scalar, .sequence, .mapping: self.flowYAML(entry)
         }
     }
@@ -56,11 +56,11 @@ extension TopologySource {
 
     /// Formats a scalar as one ASCII line, so that it can be embedded in another YAML file.
     private static func scalarYAML(_ text: String) -> String {
-        if PlainName.isPlain(text, punctuation: "._+-%"), !["", "-"].contains(text), text.first != "%" {
+        if NameValidator.isAlphanumeric(text, allowing: "._+-%"), !["", "-"].contains(text), text.first != "%" {
             return text
         }
         let escaped = text.unicodeScalars.map { scalar in
-            if PlainName.isPlain(String(scalar), punctuation: "._+-%:/ ") { return String(scalar) }
+            if NameValidator.isAlphanumeric(String(scalar), allowing: "._+-%:/ ") { return String(scalar) }
             let digits = String(scalar.value, radix: 16)
             return "\\U" + String(repeating: "0", count: 8 - digits.count) + digits
         }

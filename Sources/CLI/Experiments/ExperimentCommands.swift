@@ -72,7 +72,7 @@ public enum ExperimentCommands {
         guard command.spec.name == "run" else {
             return try ReportCommand(command: command, console: console, version: version).run()
         }
-        if ExperimentList.isWanted(by: command) { return ExperimentList.run(command, console) }
+        if ListExperimentsCommand.isRequested(by: command) { return ListExperimentsCommand.run(command, console) }
         return try ScalingModelCommand.run(command, console)
             ?? RunCommand.run(command, console, version: version)
     }

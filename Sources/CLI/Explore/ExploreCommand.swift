@@ -49,51 +49,51 @@ public enum ExploreCommand {
 
     public static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
         var options = try ExploreOptions(command)
-        let replay = try command.value("--replay").map(ReplayFile.read)
+        let replay = try command.optionValue("--replay").map(ReplayFile.load)
         if let replay {
             if options.command.isEmpty { options.command = replay.command }
-            if !command.has("--consistency") { options.isStrong = replay.isStrong }
+            if !command.hasOption("--consistency") { options.isStrong = replay.isStrong }
             if options.port == 0 { options.port = replay.port }
             options.emulator = options.emulator ?? replay.like.flatMap(Emulator.init)
             options.assumesGlobalTables = replay.finding.class != .lossIfGlobal
-            if !command.has("--fail-on") {
+            if !command.hasOption("--fail-on") {
                 options.failingClasses = replay.failOn ?? options.failingClasses
             }
-            options.isExplicit = replay.finding.class.isDamage
+            options.hasExplicitEffects = replay.finding.class.isDamage
             options.includesTestCode = replay.includesTestCode
-            if options.runner.words.isEmpty { options.runner = replay.runner ?? options.runner }
+            if options.runner.arguments.isEmpty { options.runner = replay.runner ?? options.runner }
             options.isWholeCommand = replay.finding.test == nil
         }
-        try self.checkProgram(options.command.first, like: options.emulator)
-        try options.runner.check(options.command)
-        options.adapter = try LanguageAdapter.chosen(options.runner.adapter, for: options.command)
-        let acceptedPath = command.value("--accepted") ?? FindingFiles.defaultAccepted
-        let mustExist = command.has("--accepted") && !command.has("--accept")
+        try self.checkProgramExists(options.command.first, like: options.emulator)
+        try options.runner.checkPlaceholderUse(in: options.command)
+        options.adapter = try LanguageAdapter.select(named: options.runner.adapter, for: options.command)
+        let acceptedPath = command.optionValue("--accepted") ?? FindingFiles.defaultAccepted
+        let mustExist = command.hasOption("--accepted") && !command.hasOption("--accept")
         let readsAccepted = replay == nil && (mustExist || Files.exists(acceptedPath))
-        options.accepted = readsAccepted ? try FindingFiles.accepted(in: acceptedPath) : []
-        let folder = command.value("--output") ?? self.defaultFolder
+        options.accepted = readsAccepted ? try FindingFiles.readAcceptedFindings(from: acceptedPath) : []
+        let folder = command.optionValue("--output") ?? self.defaultFolder
         do throws(FileError) {
             try Files.createDirectory(folder)
         } catch {
             throw UsageError(error.description, hint: "Choose another folder: --output FOLDER")
         }
         var report = try MainLoop.run { [options] loop in
-            await Exploration(options, folder: folder, on: loop).run(replaying: replay?.finding)
+            await FaultExploration(options, folder: folder, on: loop).run(replaying: replay?.finding)
         }
         var (page, tests) = (String?.none, [String]())
         do throws(FileError) {
-            if command.has("--emit-test") {
-                tests = try FindingFiles.writeTests(
+            if command.hasOption("--emit-test") {
+                tests = try FindingFiles.writeRegressionTests(
                     for: report.findings,
                     options,
                     isPytest: report.isPytest,
                     in: "."
                 )
             }
-            if command.has("--accept"), !report.findings.isEmpty {
-                try FindingFiles.accept(report.findings, in: acceptedPath)
+            if command.hasOption("--accept"), !report.findings.isEmpty {
+                try FindingFiles.appendAcceptedFindings(report.findings, to: acceptedPath)
                 (report.accepted, report.findings) = (report.accepted + report.findings, [])
-                report.decide()
+                report.updateVerdict()
             }
             if replay == nil {
                 try Files.write(Array(report.junit.utf8), to: folder + "/junit.xml")
@@ -101,11 +101,11 @@ public enum ExploreCommand {
                 page = folder + "/report.html"
             }
         } catch {
-            console.error(error.description)
+            console.printError(error.description)
             report.problem = report.problem ?? .init(ClusterError(error))
-            report.decide()
+            report.updateVerdict()
         }
-        self.print(report, page: page, tests: tests, command, console)
+        self.printReport(report, page: page, tests: tests, command, console)
         return report.exitCode
     }
 
@@ -114,7 +114,7 @@ public enum ExploreCommand {
         return folder.hasPrefix(here) ? String(folder.dropFirst(here.count)) : folder
     }
 
-    private static func checkProgram(_ program: String?, like emulator: Emulator?)
+    private static func checkProgramExists(_ program: String?, like emulator: Emulator?)
         throws(UsageError)
     {
         guard let program else {
@@ -123,7 +123,7 @@ public enum ExploreCommand {
                 hint: "For example: atoll explore -- pytest tests/"
             )
         }
-        guard TemporaryCluster.canRun(program, like: emulator) else {
+        guard TemporaryCluster.canRunProgram(program, emulating: emulator) else {
             throw UsageError(
                 "there is no program \(Escape.terminal(program))",
                 hint: "Name a program on the PATH, or an executable file: -- ./test.sh"
@@ -131,21 +131,21 @@ public enum ExploreCommand {
         }
     }
 
-    private static func print(
+    private static func printReport(
         _ report: Report,
         page: String?,
         tests: [String],
         _ command: ParsedCommand,
         _ console: Console
     ) {
-        if let problem = report.problem { console.error(problem.message, hint: problem.hint) }
+        if let problem = report.problem { console.printError(problem.message, hint: problem.hint) }
         console.print(
             JSONValue(encoding: report),
             for: command,
-            or: report.text(console.style, page: page)
+            or: report.renderText(console.style, page: page)
         )
-        var extra = Escape.output(tests.map { "Regression test: \($0)\n" }.joined())
+        var extra = Escape.sanitizeOutput(tests.map { "Regression test: \($0)\n" }.joined())
         if ClientEnvironment.current["GITHUB_ACTIONS"] == "true" { extra += report.annotations }
-        Files.write(Array(extra.utf8), to: command.has("--json") ? STDERR_FILENO : STDOUT_FILENO)
+        Files.write(Array(extra.utf8), to: command.hasOption("--json") ? STDERR_FILENO : STDOUT_FILENO)
     }
 }

@@ -13,7 +13,7 @@ struct ExploreOptions: Sendable {
     var command: [String]
     private(set) var effects = Effect.allCases
     /// Whether the user has named the effects.
-    var isExplicit = false
+    var hasExplicitEffects = false
     /// Whether the user has asked for multi-region findings on tables without replicas.
     var assumesGlobalTables = false
     var failingClasses = FindingClass.allCases.filter(\.isDamage)
@@ -39,35 +39,35 @@ struct ExploreOptions: Sendable {
 
     init(_ parsed: ParsedCommand) throws(UsageError) {
         self.command = parsed.program
-        (self.resumes, self.forks) = (!parsed.has("--no-resume"), !parsed.has("--no-fork"))
-        self.isWholeCommand = parsed.has("--whole-command")
-        self.includesTestCode = parsed.has("--include-test-code")
+        (self.resumes, self.forks) = (!parsed.hasOption("--no-resume"), !parsed.hasOption("--no-fork"))
+        self.isWholeCommand = parsed.hasOption("--whole-command")
+        self.includesTestCode = parsed.hasOption("--include-test-code")
         self.isStrong =
-            try parsed.choice("--consistency", among: ["eventual", "strong"]) == "strong"
-        self.tests = Set(parsed.values("--test"))
+            try parsed.parseChoice(option: "--consistency", among: ["eventual", "strong"]) == "strong"
+        self.tests = Set(parsed.optionValues("--test"))
         self.runner = RunnerOptions(
-            adapter: parsed.value("--adapter"),
-            runsFiles: try parsed.choice("--unit", among: ["test", "file"]) == "file",
-            listCommand: parsed.value("--list-tests")
+            adapter: parsed.optionValue("--adapter"),
+            runsFiles: try parsed.parseChoice(option: "--unit", among: ["test", "file"]) == "file",
+            listCommand: parsed.optionValue("--list-tests")
         )
         if self.isWholeCommand,
-            let option = ["--list-tests", "--unit", "--test"].first(where: parsed.has)
+            let option = ["--list-tests", "--unit", "--test"].first(where: parsed.hasOption)
         {
             throw UsageError("--whole-command excludes \(option)", hint: "Omit one of them.")
         }
-        try self.chooseEffects(parsed)
-        try self.chooseFailingClasses(parsed)
-        self.budget = try parsed.duration("--budget")
-        self.timeout = try parsed.duration("--timeout")
-        self.jobs = Int(try parsed.number("--jobs", in: 1...UInt64(Self.jobsMax)) ?? 1)
-        self.seed = try parsed.number("--seed", in: 0...UInt64.max) ?? 1
-        self.port = UInt16(try parsed.number("--port", in: 1_024...65_535) ?? 0)
-        self.emulator = try parsed.emulator()
+        try self.parseEffectOptions(parsed)
+        try self.parseFailOnOption(parsed)
+        self.budget = try parsed.parseDuration(option: "--budget")
+        self.timeout = try parsed.parseDuration(option: "--timeout")
+        self.jobs = Int(try parsed.parseNumber(option: "--jobs", in: 1...UInt64(Self.jobsMax)) ?? 1)
+        self.seed = try parsed.parseNumber(option: "--seed", in: 0...UInt64.max) ?? 1
+        self.port = UInt16(try parsed.parseNumber(option: "--port", in: 1_024...65_535) ?? 0)
+        self.emulator = try parsed.parseEmulator()
         if self.port == 0, self.jobs == 1 { self.port = self.emulator?.fixedPort ?? 0 }
         guard self.port == 0 || self.jobs == 1 else {
             throw UsageError("--port allows only one job", hint: "Omit --jobs or --port.")
         }
-        guard let shard = parsed.value("--shard") else { return }
+        guard let shard = parsed.optionValue("--shard") else { return }
         let numbers = shard.split(separator: "/", omittingEmptySubsequences: false).map {
             Int($0) ?? 0
         }
@@ -77,16 +77,16 @@ struct ExploreOptions: Sendable {
         self.shard = (numbers[0] - 1, numbers[1])
     }
 
-    /// A baseline's length is unknown, so it gets much more time than a trial.
-    var baselineTimeout: Job.Timeout { .init(usual: max(self.timeout ?? 0, 600_000_000_000)) }
+    /// The timeout of a baseline run, which is long because the test's duration is unknown.
+    var baselineTimeout: TestWorker.Timeout { .init(usual: max(self.timeout ?? 0, 600_000_000_000)) }
 
-    /// One hanging test must not use up the budget.
-    var firstRunTimeout: Job.Timeout {
+    /// The timeout of a test's first run, capped so that one hanging test cannot use up the budget.
+    var firstRunTimeout: TestWorker.Timeout {
         let share = max(self.timeout ?? 0, 30_000_000_000, (self.budget ?? .max) / 4)
         return .init(usual: min(share, self.baselineTimeout.usual))
     }
 
-    func timeout(for baseline: Baseline, allowsSlowRecovery: Bool) -> Job.Timeout {
+    func trialTimeout(for baseline: TestBaseline, allowsSlowRecovery: Bool) -> TestWorker.Timeout {
         if let timeout = self.timeout { return .init(usual: timeout) }
         return .init(
             usual: 5_000_000_000 + 3 * max(baseline.first.nanoseconds, baseline.second.nanoseconds),
@@ -94,14 +94,14 @@ struct ExploreOptions: Sendable {
         )
     }
 
-    func share<Element>(of elements: [Element]) -> [Element] {
+    func selectShard<Element>(from elements: [Element]) -> [Element] {
         elements.enumerated().filter { $0.offset % self.shard.count == self.shard.index }.map(
             \.element
         )
     }
 
-    private mutating func chooseFailingClasses(_ parsed: ParsedCommand) throws(UsageError) {
-        for name in parsed.values("--fail-on").flatMap({ $0.split(separator: ",") }) {
+    private mutating func parseFailOnOption(_ parsed: ParsedCommand) throws(UsageError) {
+        for name in parsed.optionValues("--fail-on").flatMap({ $0.split(separator: ",") }) {
             guard let kind = FindingClass(rawValue: String(name)) else {
                 throw UsageError(
                     "--fail-on \(Escape.terminal(name)) is not a class",
@@ -112,17 +112,17 @@ struct ExploreOptions: Sendable {
         }
     }
 
-    private mutating func chooseEffects(_ parsed: ParsedCommand) throws(UsageError) {
+    private mutating func parseEffectOptions(_ parsed: ParsedCommand) throws(UsageError) {
         let scope =
-            try parsed.choice("--scope", among: ["single-region", "multi-region", "all"]) ?? "all"
-        let named = try parsed.effects("--effect")
+            try parsed.parseChoice(option: "--scope", among: ["single-region", "multi-region", "all"]) ?? "all"
+        let named = try parsed.parseEffects(option: "--effect")
         let (wanted, skipped) = (
-            named.flatMap(\.selection), try parsed.effects("--skip-effect").flatMap(\.selection)
+            named.flatMap(\.selection), try parsed.parseEffects(option: "--skip-effect").flatMap(\.selection)
         )
-        self.isExplicit = !named.isEmpty
+        self.hasExplicitEffects = !named.isEmpty
         self.assumesGlobalTables =
-            named.contains(where: \.isMultiRegion) || parsed.has("--scope")
-            || parsed.has("--consistency")
+            named.contains(where: \.isMultiRegion) || parsed.hasOption("--scope")
+            || parsed.hasOption("--consistency")
         self.effects = Effect.allCases.filter {
             (scope == "all" || $0.isMultiRegion == (scope == "multi-region"))
                 && (named.isEmpty || wanted.contains($0)) && !skipped.contains($0)
@@ -135,22 +135,22 @@ struct ExploreOptions: Sendable {
 }
 
 extension ParsedCommand {
-    fileprivate func effects(_ option: String) throws(UsageError) -> [Effect] {
-        let names = self.values(option).flatMap { $0.split(separator: ",").map(String.init) }
+    fileprivate func parseEffects(option: String) throws(UsageError) -> [Effect] {
+        let names = self.optionValues(option).flatMap { $0.split(separator: ",").map(String.init) }
         let known = Effect.allCases.map(\.name)
         if let unknown = names.first(where: { !known.contains($0) }) {
             throw UsageError(
                 "unknown effect \(Escape.terminal(unknown))",
-                hint: Suggestion.nearest(to: unknown, among: known).map { "Did you mean \($0)?" }
+                hint: SpellingSuggestion.nearest(to: unknown, among: known).map { "Did you mean \($0)?" }
                     ?? "The effects are \(known.joined(separator: ", "))."
             )
         }
         return names.compactMap(Effect.init(rawValue:))
     }
 
-    fileprivate func choice(_ option: String, among words: [String]) throws(UsageError) -> String? {
-        guard let word = self.value(option), !words.contains(word) else {
-            return self.value(option)
+    fileprivate func parseChoice(option: String, among words: [String]) throws(UsageError) -> String? {
+        guard let word = self.optionValue(option), !words.contains(word) else {
+            return self.optionValue(option)
         }
         throw UsageError(
             "\(option) \(Escape.terminal(word)) is not valid",
@@ -158,10 +158,10 @@ extension ParsedCommand {
         )
     }
 
-    fileprivate func number(_ option: String, in range: ClosedRange<UInt64>) throws(UsageError)
+    fileprivate func parseNumber(option: String, in range: ClosedRange<UInt64>) throws(UsageError)
         -> UInt64?
     {
-        guard let text = self.value(option) else { return nil }
+        guard let text = self.optionValue(option) else { return nil }
         guard let number = UInt64(text), range.contains(number) else {
             throw UsageError(
                 "\(option) \(Escape.terminal(text)) is not valid",
@@ -171,10 +171,10 @@ extension ParsedCommand {
         return number
     }
 
-    fileprivate func duration(_ option: String) throws(UsageError) -> UInt64? {
-        guard let text = self.value(option) else { return nil }
+    fileprivate func parseDuration(option: String) throws(UsageError) -> UInt64? {
+        guard let text = self.optionValue(option) else { return nil }
         let week: UInt64 = 7 * 86_400_000_000_000
-        guard let value = try? OptionValue.duration(option, text), (1...week).contains(value) else {
+        guard let value = try? OptionValueParser.parseDuration(option: option, text: text), (1...week).contains(value) else {
             throw UsageError(
                 "\(option) \(Escape.terminal(text)) is not valid",
                 hint: "Use a duration of up to a week, such as 30s or 5m."

@@ -11,7 +11,7 @@ extension FailureExplanation {
     mutating func addFaults(since time: UInt64) {
         let spans = self.recording.faults.filter { span in
             span.from.nanoseconds <= self.at && (span.to?.nanoseconds ?? .max) >= time
-                && self.isRelevant(span)
+                && self.isFaultRelevant(span)
         }
         for span in spans.suffix(Self.faultsMax) {
             var text = "fault: \(span.text)"
@@ -22,12 +22,12 @@ extension FailureExplanation {
                 text += ", for \(DisplayFormat.duration(to.since(span.from)))"
             }
             let node = span.nodes.count == 1 ? span.nodes[0] : nil
-            self.add(span.from.nanoseconds, text, node: node)
+            self.addStep(at: span.from.nanoseconds, text, node: node)
         }
     }
 
     /// Whether a fault affects a mentioned node or region; always true if none is mentioned.
-    private func isRelevant(_ span: RunRecording.FaultSpan) -> Bool {
+    private func isFaultRelevant(_ span: RunRecording.FaultSpan) -> Bool {
         if !self.mentions.nodes.isEmpty {
             return span.nodes.contains(where: self.mentions.nodes.contains)
         }
@@ -37,12 +37,12 @@ extension FailureExplanation {
 
     /// Adds the mentioned groups' leaders, the mentioned nodes' crashes and starts, and the run's
     /// notes.
-    mutating func addIncidents(since time: UInt64) {
+    mutating func addClusterEvents(since time: UInt64) {
         guard self.failure.source != .checker else { return }
         let found = self.recording.incidents.filter { incident in
             guard incident.at.nanoseconds <= self.at else { return false }
             let isRecent = incident.at.nanoseconds >= time
-            switch incident.what {
+            switch incident.kind {
             case .leads(let group, _):
                 return self.mentions.groups.contains(group) && self.isInMentionedRegion(incident.node)
             case .starts, .dies:
@@ -53,9 +53,9 @@ extension FailureExplanation {
         }
         for incident in found.suffix(Self.incidentsMax) {
             let node = incident.node.map { self.names[$0] } ?? ""
-            self.add(
-                incident.at.nanoseconds,
-                incident.what.text(of: node),
+            self.addStep(
+                at: incident.at.nanoseconds,
+                incident.kind.describe(nodeName: node),
                 node: incident.node
             )
         }
@@ -67,13 +67,13 @@ extension FailureExplanation {
             let sample = self.recording.samples.last
         else { return }
         for (node, state) in sample.states.enumerated() where state != .ready {
-            self.add(self.at, "\(self.names[node]) is still \(state.rawValue)", node: node)
+            self.addStep(at: self.at, "\(self.names[node]) is still \(state.rawValue)", node: node)
         }
         let regions = self.history.names.regions
         for link in sample.links where link.behind ?? 0 > 0 {
-            let count = DisplayFormat.count(Int(link.behind ?? 0), "change")
-            self.add(
-                self.at,
+            let count = DisplayFormat.pluralize(Int(link.behind ?? 0), "change")
+            self.addStep(
+                at: self.at,
                 "\(regions[link.to]) is still missing \(count) from \(regions[link.from])"
             )
         }
@@ -86,8 +86,8 @@ extension FailureExplanation {
     }
 }
 
-extension RunRecording.Incident.Kind {
-    func text(of node: String) -> String {
+extension RunRecording.ClusterEvent.Kind {
+    func describe(nodeName node: String) -> String {
         switch self {
         case .starts: "\(node) starts"
         case .dies: "\(node) crashes"

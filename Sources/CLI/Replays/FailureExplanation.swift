@@ -17,7 +17,7 @@ struct FailureExplanation {
     let names: [String]
     let regionOfNode: [Int]
     private let counterexample: ParsedCounterexample
-    let mentions: FailureMentions
+    let mentions: FailureMessageReferences
     /// The time of the violation.
     let at: UInt64
     /// The time at which playback should start.
@@ -36,8 +36,8 @@ struct FailureExplanation {
         self.recording = recording
         self.names = plan.nodeNames
         self.regionOfNode = plan.regionOfNode
-        self.counterexample = ParsedCounterexample(failure.text, since: Self.start(of: history))
-        self.mentions = FailureMentions(
+        self.counterexample = ParsedCounterexample(failure.text, since: Self.firstEventTime(of: history))
+        self.mentions = FailureMessageReferences(
             failure.text,
             summary: self.counterexample.summary,
             history,
@@ -47,23 +47,23 @@ struct FailureExplanation {
         let found = failure.at.nanoseconds
         self.at = min(end, found > 0 ? found : self.counterexample.end ?? end)
         self.addCounterexampleLines()
-        self.addVersions()
+        self.addVersionPropagation()
         self.opensAt = self.steps.map(\.at).min() ?? self.at - min(self.at, Self.lookback)
         let since = self.opensAt - min(self.opensAt, Self.lookback)
-        self.addIncidents(since: since)
+        self.addClusterEvents(since: since)
         self.addUnrecoveredState()
         self.addFaults(since: since)
         self.steps.sort { $0.at < $1.at }
-        self.add(self.at, "violation: \(self.counterexample.summary)")
+        self.addStep(at: self.at, "violation: \(self.counterexample.summary)")
     }
 
     var json: JSONValue {
         [
-            "at": ReplayTime.json(self.at), "text": .string(self.counterexample.summary),
+            "at": ReplayTime.encodeTime(self.at), "text": .string(self.counterexample.summary),
             "path": .array(
                 self.steps.map { step in
                     [
-                        "at": ReplayTime.json(step.at), "text": .string(step.text),
+                        "at": ReplayTime.encodeTime(step.at), "text": .string(step.text),
                         "node": step.node.map { .integer($0) } ?? .null,
                     ]
                 }
@@ -72,7 +72,7 @@ struct FailureExplanation {
     }
 
     /// Returns the time of the history's first event, from which counterexamples count.
-    private static func start(of history: History) -> HistoryTime {
+    private static func firstEventTime(of history: History) -> HistoryTime {
         for event in history.events {
             switch event {
             case .invoke(let invocation): return invocation.time
@@ -84,7 +84,7 @@ struct FailureExplanation {
         return 0
     }
 
-    mutating func add(_ at: UInt64, _ text: String, node: Int? = nil) {
+    mutating func addStep(at: UInt64, _ text: String, node: Int? = nil) {
         self.steps.append(Step(at: min(at, self.at), text: text, node: node))
     }
 
@@ -94,35 +94,35 @@ struct FailureExplanation {
         for statement in self.counterexample.lines {
             // A replica's line starts with its node's name.
             let node = self.names.firstIndex { statement.text.hasPrefix($0 + " ") }
-            self.add(statement.at ?? self.at, statement.text, node: node)
+            self.addStep(at: statement.at ?? self.at, statement.text, node: node)
         }
         let hasTimes = self.counterexample.lines.contains { $0.at != nil }
-        if !hasTimes, self.mentions.mentionsItems { self.addRequests() }
+        if !hasTimes, self.mentions.mentionsItems { self.addClientWrites() }
     }
 
     /// Adds the latest client writes to the items that the failure mentions.
-    private mutating func addRequests() {
+    private mutating func addClientWrites() {
         var found: [Step] = []
         for case .invoke(let invocation) in self.history.events
-        where invocation.time <= self.at && self.isMentioned(invocation) {
+        where invocation.time <= self.at && self.isMentionedInFailure(invocation) {
             let names = self.history.names
             let client =
-                invocation.client < RunRecording.firstSweeper
+                invocation.client < RunRecording.firstTTLClientID
                 ? "client \(invocation.client)" : "time to live"
-            let write = invocation.write.map { " \(names.display($0))" } ?? ""
+            let write = invocation.write.map { " \(names.displayName($0))" } ?? ""
             found.append(
                 Step(
                     at: invocation.time,
-                    text: "\(names.display(region: invocation.region)) \(client): "
+                    text: "\(names.displayName(region: invocation.region)) \(client): "
                         + "\(invocation.operation.rawValue)\(write) at "
-                        + names.display(invocation.key)
+                        + names.displayName(invocation.key)
                 )
             )
         }
         self.steps += found.suffix(Self.requestsMax)
     }
 
-    private func isMentioned(_ invocation: Invocation) -> Bool {
+    private func isMentionedInFailure(_ invocation: Invocation) -> Bool {
         guard invocation.operation.isWrite, let write = invocation.write else { return false }
         return self.mentions.writes.isEmpty
             ? self.mentions.keys.contains(invocation.key) : self.mentions.writes.contains(write)
@@ -130,10 +130,10 @@ struct FailureExplanation {
 
     // MARK: Where versions went
 
-    private mutating func addVersions() {
+    private mutating func addVersionPropagation() {
         guard self.mentions.mentionsItems else { return }
         let timestamps = self.timestamps
-        var records: [ApplyEvent] = []
+        var records: [ReplicaApplyEvent] = []
         var seen: Set<[UInt64]> = []
         for case .apply(let record) in self.history.events
         where timestamps.contains(record.timestamp) && record.time ?? 0 <= self.at
@@ -151,14 +151,14 @@ struct FailureExplanation {
             names: self.names,
             regionOfNode: self.regionOfNode
         )
-        let shown = trail.applyEvents(limit: Self.applicationsMax)
-        self.steps += shown.map { trail.step($0) }
-        self.steps += trail.messageSteps(for: shown, until: self.at, limit: Self.messagesMax)
+        let shown = trail.selectApplyEvents(limit: Self.applicationsMax)
+        self.steps += shown.map { trail.explainApply($0) }
+        self.steps += trail.explainMessages(for: shown, until: self.at, limit: Self.messagesMax)
     }
 
     /// Adds the writes that were acknowledged before any replica had them.
     private mutating func addUnappliedWrites(_ held: Set<HistoryTimestamp>) {
-        var invoked: [UInt64: WriteName] = [:]
+        var invoked: [UInt64: InternedWriteID] = [:]
         for event in self.history.events {
             switch event {
             case .invoke(let invocation) where self.mentions.writes.contains(invocation.write):
@@ -166,8 +166,8 @@ struct FailureExplanation {
             case .ok(let done) where done.time <= self.at:
                 guard let write = invoked[done.id], let timestamp = done.timestamp, !held.contains(timestamp)
                 else { continue }
-                let name = self.history.names.display(write)
-                self.add(done.time, "\(name) is acknowledged before any replica has it")
+                let name = self.history.names.displayName(write)
+                self.addStep(at: done.time, "\(name) is acknowledged before any replica has it")
             default: continue
             }
         }
@@ -199,8 +199,8 @@ struct FailureExplanation {
     }
 }
 
-extension Set<WriteName> {
-    fileprivate func contains(_ write: WriteName?) -> Bool {
+extension Set<InternedWriteID> {
+    fileprivate func contains(_ write: InternedWriteID?) -> Bool {
         write.map { self.contains($0) } ?? false
     }
 }

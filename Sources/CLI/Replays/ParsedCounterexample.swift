@@ -38,7 +38,7 @@ struct ParsedCounterexample {
             open < close, line[open...].hasPrefix("[+")
         else { return Line(text: String(line)) }
         let times = line[open..<close].split { $0 == "[" || $0 == " " }
-            .filter { $0.first == "+" }.compactMap { self.time($0.dropFirst()) }
+            .filter { $0.first == "+" }.compactMap { self.parseSeconds($0.dropFirst()) }
         let before = line[..<open]
         let after = line[line.index(after: close)...].drop { $0 == " " }
         return Line(
@@ -56,7 +56,7 @@ struct ParsedCounterexample {
     }
 
     /// `1.004000` as nanoseconds.
-    private static func time(_ text: Substring) -> UInt64? {
+    private static func parseSeconds(_ text: Substring) -> UInt64? {
         let parts = text.split(separator: ".")
         guard parts.count == 2, parts[1].utf8.count == 6, let seconds = UInt64(parts[0]),
             let micros = UInt64(parts[1])

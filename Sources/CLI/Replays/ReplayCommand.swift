@@ -35,13 +35,13 @@ public struct ReplayCommand {
     }
 
     private func run() throws -> Int32 {
-        switch try self.source() {
-        case .timeline(let timeline): return try self.show(timeline)
-        case .simulation(let run) where self.command.has("--worker"):
+        switch try self.resolveSource() {
+        case .timeline(let timeline): return try self.serveOrSaveTimeline(timeline)
+        case .simulation(let run) where self.command.hasOption("--worker"):
             ParentMonitor.dieWithParent()
             TimelineWorker.runWorker(run, self.console)
             return ExitCode.success
-        case .simulation(let run): return try self.show(self.buildTimeline(of: run))
+        case .simulation(let run): return try self.serveOrSaveTimeline(self.buildTimeline(of: run))
         }
     }
 
@@ -56,11 +56,11 @@ public struct ReplayCommand {
 
     /// Returns the run that `atoll sim` makes from these arguments, or nil if they name a saved
     /// run.
-    private func seedReplay() throws(UsageError) -> SimulationReplay? {
-        guard Self.simulationFlags.contains(where: self.command.has) else { return nil }
+    private func makeReplayFromSeed() throws(UsageError) -> SimulationReplay? {
+        guard Self.simulationFlags.contains(where: self.command.hasOption) else { return nil }
         let options = try SimOptions(self.command)
-        let scenario = ScenarioGenerator.scenario(seed: options.first, options.overrides)
-        let title = "seed \(options.first)" + (options.bug.map { " with \($0.name)" } ?? "")
+        let scenario = ScenarioGenerator.makeScenario(seed: options.firstSeed, overrides: options.overrides)
+        let title = "seed \(options.firstSeed)" + (options.bug.map { " with \($0.name)" } ?? "")
         return SimulationReplay(scenario, options.simulation, title: title)
     }
 
@@ -69,15 +69,15 @@ public struct ReplayCommand {
         case simulation(SimulationReplay)
     }
 
-    private func source() throws -> Source {
-        if let seed = try self.seedReplay() { return .simulation(seed) }
-        let word = self.command.positional(0)
+    private func resolveSource() throws -> Source {
+        if let seed = try self.makeReplayFromSeed() { return .simulation(seed) }
+        let word = self.command.positional(at: 0)
         if let word, word.hasSuffix(".json") {
             return .simulation(SimulationReplay(try SavedScenario.read(word), title: word))
         }
-        let saved = try SavedExperimentRun.named(word)
-        if let timeline = try saved.timeline() { return .timeline(timeline) }
-        guard let simulation = try saved.simulation() else { throw saved.noTimelineError }
+        let saved = try SavedExperimentRun.load(named: word)
+        if let timeline = try saved.loadTimeline() { return .timeline(timeline) }
+        guard let simulation = try saved.loadSimulation() else { throw saved.noTimelineError }
         return .simulation(simulation)
     }
 
@@ -95,14 +95,14 @@ public struct ReplayCommand {
 
     // MARK: Output
 
-    private func show(_ timeline: [UInt8]) throws(ClusterError) -> Int32 {
-        guard let file = self.command.value("--output") else {
-            try ReplayServer.serve(timeline, self.console)
+    private func serveOrSaveTimeline(_ timeline: [UInt8]) throws(ClusterError) -> Int32 {
+        guard let file = self.command.optionValue("--output") else {
+            try ReplayServer.serve(timeline: timeline, console: self.console)
             return ExitCode.success
         }
         do throws(FileError) {
             // Tests and custom viewers need the timeline without the dashboard.
-            try Files.write(file.hasSuffix(".json") ? timeline : DashboardAssets.standalonePage(timeline), to: file)
+            try Files.write(file.hasSuffix(".json") ? timeline : DashboardAssets.makeStandalonePage(timeline), to: file)
         } catch {
             throw ClusterError(error.description, hint: "Name another file: --output FILE")
         }

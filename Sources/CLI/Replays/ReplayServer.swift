@@ -7,8 +7,8 @@ import SimCommands
 
 /// Serves one timeline in the dashboard until the process is stopped.
 enum ReplayServer {
-    static func serve(_ timeline: [UInt8], _ console: Console) throws(ClusterError) {
-        let stop = StopSignals()
+    static func serve(timeline: [UInt8], console: Console) throws(ClusterError) {
+        let stop = StopSignalBlocker()
         defer { stop.unblock() }
         try MainLoop.run { loop throws(ClusterError) in
             do throws(LoopError) {
@@ -30,7 +30,7 @@ enum ReplayServer {
     ) -> ServerResponse {
         switch request.path {
         case "/":
-            let page = DashboardAssets.replayPage(nonce: nonce)
+            let page = DashboardAssets.makeReplayPage(nonce: nonce)
             return .file(page.html, .html, fields: page.headerLines)
         case "/v1/film": return .file(timeline, .json)
         default:

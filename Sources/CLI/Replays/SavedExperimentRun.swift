@@ -13,7 +13,7 @@ struct SavedExperimentRun {
     private let report: JSONValue
 
     /// Finds `lose-a-region-3`, the latest `lose-a-region`, or the latest run of all for nil.
-    static func named(_ name: String?) throws(ClusterError) -> SavedExperimentRun {
+    static func load(named name: String?) throws(ClusterError) -> SavedExperimentRun {
         let runs = RunDirectory.names
         // A run of manual faults has a report but no timeline.
         let latest = RunDirectory.latest(name) {
@@ -33,22 +33,22 @@ struct SavedExperimentRun {
     }
 
     /// Returns the cluster's recorded timeline, or nil if there is none.
-    func timeline() throws(ClusterError) -> [UInt8]? {
+    func loadTimeline() throws(ClusterError) -> [UInt8]? {
         guard Files.exists(self.directory.timeline) else { return nil }
-        var timeline = try RunDirectory.read(self.directory.timeline)
+        var timeline = try RunDirectory.readJSON(at: self.directory.timeline)
         guard TimelineMirror(timeline) != nil else {
             throw ClusterError("\(self.directory.timeline) cannot be read", hint: "Run it again.")
         }
         timeline["kind"] = "run"
         timeline["title"] = self.report["title"] ?? .string(self.directory.folder)
-        ReportClock(self.report, timeline)?.align(&timeline)
+        ReportTimelineAligner(self.report, timeline)?.align(&timeline)
         let faultAt = timeline["faults"]?.array?.first?["from"]
-        timeline["experiment"] = ReplayExperiment.json(self.report, faultAt: faultAt)
+        timeline["experiment"] = ExperimentReportConverter.makeTimelineJSON(from: self.report, faultAt: faultAt)
         return timeline.serialized()
     }
 
     /// Returns the replay of a simulated run, or nil for a run of real processes.
-    func simulation() throws(ClusterError) -> SimulationReplay? {
+    func loadSimulation() throws(ClusterError) -> SimulationReplay? {
         guard Files.exists(self.directory.scenario) else { return nil }
         let kept = try SavedScenario.read(self.directory.scenario)
         let title = self.report["title"]?.string ?? self.directory.folder
@@ -71,18 +71,18 @@ struct SavedExperimentRun {
 }
 
 /// Converts an experiment's steps and expectations to the timeline's format.
-enum ReplayExperiment {
-    static func json(_ report: JSONValue, faultAt: JSONValue?) -> JSONValue {
+enum ExperimentReportConverter {
+    static func makeTimelineJSON(from report: JSONValue, faultAt: JSONValue?) -> JSONValue {
         [
             "title": report["title"] ?? .null, "state": report["verdict"] ?? "undecided",
             "faultAt": faultAt ?? .null, "isServed": .null, "waiting": .null,
             "steps": .array(
-                self.steps(report).map { at, text in
+                self.parseSteps(report).map { at, text in
                     ["at": .integer(at / 1_000), "text": .string(text)]
                 }
             ),
             "expectations": .array(
-                report.list("expectations").map { line in
+                report.arrayMember("expectations").map { line in
                     [
                         "text": line["text"] ?? .null, "limit": line["limit"] ?? .null,
                         "measured": line["measured"] ?? .null, "previous": .null,
@@ -94,8 +94,8 @@ enum ReplayExperiment {
     }
 
     /// Returns each step with its time after the program's first request.
-    static func steps(_ report: JSONValue?) -> [(at: Nanoseconds, text: String)] {
-        (report?.list("steps") ?? []).compactMap { step in
+    static func parseSteps(_ report: JSONValue?) -> [(at: Nanoseconds, text: String)] {
+        (report?.arrayMember("steps") ?? []).compactMap { step in
             guard let seconds = step["at"]?.numberText.flatMap({ Double($0) }),
                 let text = step["text"]?.string
             else { return nil }

@@ -36,7 +36,7 @@ struct SimulationReplay {
     /// `ending` stops a run whose process is known to crash. `progress` periodically receives the
     /// elapsed virtual time.
     func buildTimeline(
-        until ending: RunSamplingOptions.Ending? = nil,
+        until ending: RunSamplingOptions.ExpectedCrash? = nil,
         _ progress: @escaping @Sendable (Nanoseconds) -> Void
     ) -> (film: [UInt8], verdict: String) {
         var options = self.options
@@ -46,19 +46,19 @@ struct SimulationReplay {
         options.sampling = sampling
         let outcome = Simulator.run(self.scenario, options)
         var simulated = SimulationTimelineBuilder(self.scenario, outcome)
-        simulated.steps = ReplayExperiment.steps(self.report).map {
+        simulated.steps = ExperimentReportConverter.parseSteps(self.report).map {
             (outcome.clientsBegan + $0.at, $0.text)
         }
         var timeline = simulated.build(title: self.title)
         if let report = self.report {
             let faultAt = timeline.faults.first.map { JSONValue.integer($0.from) }
-            timeline.experiment = ReplayExperiment.json(report, faultAt: faultAt)
-            timeline.details.append(.init("origin", ReplayTime.json(outcome.clientsBegan.nanoseconds)))
+            timeline.experiment = ExperimentReportConverter.makeTimelineJSON(from: report, faultAt: faultAt)
+            timeline.details.append(.init("origin", ReplayTime.encodeTime(outcome.clientsBegan.nanoseconds)))
         }
         let failure = outcome.failures.first.map { failure in
             "FAIL: \(failure.source.rawValue): "
                 + (failure.text.split { $0 == "\n" || $0 == ";" }.first ?? "")
         }
-        return (timeline.bytes(), failure ?? (outcome.isGood ? "PASS" : "INCONCLUSIVE"))
+        return (timeline.serialized(), failure ?? (outcome.isGood ? "PASS" : "INCONCLUSIVE"))
     }
 }

@@ -41,33 +41,33 @@ public struct SimulationTimelineBuilder {
             },
             limits: .none
         )
-        var traffic = ReplayTraffic(self.history)
-        let conflicts = ReplayConflicts.events(self.history)
+        var traffic = ReplayTrafficCounters(self.history)
+        let conflicts = ConflictEventBuilder.makeEvents(from: self.history)
         var (uncounted, total) = (conflicts[...], UInt64(0))
         for observation in self.recording.samples {
-            var sample = Self.timelineSample(observation, &traffic)
+            var sample = Self.makeSample(from: observation, traffic: &traffic)
             while let event = uncounted.first, event.at <= sample.at {
                 total += uncounted.removeFirst().count
             }
             sample.conflicts = total
-            timeline.append(sample)
+            timeline.appendSample(sample)
         }
-        let bands = ReplayFaults(self.recording, steps: self.steps).bands
-        for band in bands { timeline.upsert(band) }
+        let bands = ReplayFaultGroups(self.recording, steps: self.steps).bands
+        for band in bands { timeline.upsertFault(band) }
         let failure = self.report.failures.first
         let verdict = failure.map { failure in
             FailureExplanation(failure, self.history, self.recording, plan)
         }
-        let events = ReplayEvents(
+        let events = ReplayEventBuilder(
             report: self.report,
             conflicts: conflicts,
             recording: self.recording,
             names: names
         )
-        for event in events.all(bands, verdict) { timeline.add(event) }
+        for event in events.makeEvents(faults: bands, failure: verdict) { timeline.addEvent(event) }
         let focus = verdict?.opensAt ?? self.recording.faults.first?.from.nanoseconds
         let opensAt = focus ?? self.report.clientsBegan.nanoseconds
-        let details = ReplayDetails(
+        let details = ReplayMessagesAndValues(
             self.recording,
             self.history,
             focus: opensAt,
@@ -75,16 +75,16 @@ public struct SimulationTimelineBuilder {
         )
         timeline.details =
             details.members + [
-                .init("verdict", verdict?.json ?? .null), .init("opensAt", ReplayTime.json(opensAt)),
+                .init("verdict", verdict?.json ?? .null), .init("opensAt", ReplayTime.encodeTime(opensAt)),
             ]
         return timeline
     }
 
     // MARK: Samples
 
-    private static func timelineSample(_ observation: SimulationSample, _ traffic: inout ReplayTraffic) -> TimelineSample {
+    private static func makeSample(from observation: SimulationSample, traffic: inout ReplayTrafficCounters) -> TimelineSample {
         let time = observation.at.nanoseconds
-        var sample = TimelineSample(at: ReplayTime.microseconds(time))
+        var sample = TimelineSample(at: ReplayTime.microsecondsSinceStart(time))
         for (region, outage) in observation.outages.enumerated() {
             var metrics = traffic.regionMetrics(region, at: time)
             metrics.outage = outage
@@ -96,7 +96,7 @@ public struct SimulationTimelineBuilder {
         sample.links = observation.links.map { seen in
             let (arrived, lag) = traffic.replicationMetrics(from: seen.from, to: seen.to, at: time)
             var route = TimelineSample.RegionLink()
-            route.state = Self.link(seen.link)
+            route.state = Self.convertLinkState(seen.link)
             route.lag = lag.map { $0 / 1_000 }
             route.arrived = arrived
             route.behind = Self.metricJSON(seen.behind, isPartial: seen.isPartial)
@@ -111,7 +111,7 @@ public struct SimulationTimelineBuilder {
         return isPartial ? .string("≥\(count)") : .integer(count)
     }
 
-    private static func link(_ link: SimulationSample.LinkState) -> TimelineSample.LinkState {
+    private static func convertLinkState(_ link: SimulationSample.LinkState) -> TimelineSample.LinkState {
         switch link {
         case .open: .open
         case .slow: .slow

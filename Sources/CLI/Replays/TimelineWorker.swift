@@ -25,9 +25,9 @@ struct TimelineWorker {
         var reached: Nanoseconds = 0
         var lastReportedAt = monotonicSeconds()
         while true {
-            guard let record = workers[0].takeRecord() else {
+            guard let record = workers[0].takeOutputRecord() else {
                 guard workers[0].isOpen else { break }
-                SimWorkerProcess.read(&workers)
+                SimWorkerProcess.pollOutput(of: &workers)
                 continue
             }
             guard let time = Nanoseconds(record) else {
@@ -42,7 +42,7 @@ struct TimelineWorker {
         }
         workers[0].terminate()
         let cause = workers[0].cause ?? workers[0].exitDescription
-        let ending = RunSamplingOptions.Ending(at: RunRecording.start + reached, text: cause)
+        let ending = RunSamplingOptions.ExpectedCrash(at: RunRecording.start + reached, text: cause)
         let (timeline, verdict) = self.run.buildTimeline(until: ending) { _ in }
         report(verdict)
         return timeline

@@ -6,7 +6,7 @@ import Simulation
 /// between.
 struct VersionPropagation {
     /// The first decision of every node about each version.
-    let records: [ApplyEvent]
+    let records: [ReplicaApplyEvent]
     let recording: RunRecording
     let history: History
     /// The node names.
@@ -14,7 +14,7 @@ struct VersionPropagation {
     let regionOfNode: [Int]
 
     /// Every decision, or the first of each region where there are too many.
-    func applyEvents(limit: Int) -> [ApplyEvent] {
+    func selectApplyEvents(limit: Int) -> [ReplicaApplyEvent] {
         guard self.records.count > limit else { return self.records }
         var regions: Set<[UInt64]> = []
         let first = self.records.filter { record in
@@ -25,9 +25,9 @@ struct VersionPropagation {
         return first.suffix(limit)
     }
 
-    func step(_ record: ApplyEvent) -> FailureExplanation.Step {
-        let version = self.name(of: record)
-        let key = self.history.names.display(record.key)
+    func explainApply(_ record: ReplicaApplyEvent) -> FailureExplanation.Step {
+        let version = self.versionName(of: record)
+        let key = self.history.names.displayName(record.key)
         let text: String
         switch record.decision {
         case .applied where record.isDelete: text = "deletes \(key): \(version)"
@@ -35,52 +35,52 @@ struct VersionPropagation {
         case .older: text = "discards \(version) at \(key): it has a newer version"
         case .same: text = "has \(version) at \(key) already"
         }
-        let node = self.node(of: record)
+        let node = self.nodeIndex(of: record)
         return .init(
             at: record.time ?? 0,
-            text: "\(self.history.names.display(record.node)) \(text)",
+            text: "\(self.history.names.displayName(record.node)) \(text)",
             node: node
         )
     }
 
-    private func node(of record: ApplyEvent) -> Int? {
-        self.names.firstIndex(of: self.history.names.display(record.node))
+    private func nodeIndex(of record: ReplicaApplyEvent) -> Int? {
+        self.names.firstIndex(of: self.history.names.displayName(record.node))
     }
 
-    private func name(of record: ApplyEvent) -> String {
-        if let write = record.write.name { return self.history.names.display(write) }
-        let region = self.history.names.display(region: record.timestamp.region)
+    private func versionName(of record: ReplicaApplyEvent) -> String {
+        if let write = record.write.name { return self.history.names.displayName(write) }
+        let region = self.history.names.displayName(region: record.timestamp.region)
         return record.isDelete ? "a deletion by \(region)" : "a version from \(region)"
     }
 
     // MARK: Messages
 
     /// Returns steps for the messages that delivered these versions, and for those that were lost.
-    func messageSteps(
-        for shown: [ApplyEvent],
+    func explainMessages(
+        for shown: [ReplicaApplyEvent],
         until end: UInt64,
         limit: Int
     ) -> [FailureExplanation.Step] {
         var brought: [FailureExplanation.Step] = []
         var lost: [FailureExplanation.Step] = []
         for record in shown {
-            guard let node = self.node(of: record) else { continue }
-            if let message = self.deliveringMessage(of: record, to: node) {
-                brought.append(self.step(message, record))
+            guard let node = self.nodeIndex(of: record) else { continue }
+            if let message = self.findMessage(delivering: record, to: node) {
+                brought.append(self.explainMessage(message, carrying: record))
             }
         }
         for message in self.recording.messages
         where message.arrivedAt == nil && message.sentAt.nanoseconds < end {
-            guard lost.count < limit / 2, let record = self.carriedVersion(of: message) else { continue }
-            lost.append(self.step(message, record))
+            guard lost.count < limit / 2, let record = self.findVersion(carriedBy: message) else { continue }
+            lost.append(self.explainMessage(message, carrying: record))
         }
         return brought.prefix(limit - lost.count) + lost
     }
 
     /// The message by which a replica got the entry that it applied, or its region the change.
-    private func deliveringMessage(of record: ApplyEvent, to node: Int) -> SentMessage? {
+    private func findMessage(delivering record: ReplicaApplyEvent, to node: Int) -> SentMessage? {
         let time = Instant(nanoseconds: record.time ?? 0)
-        let origin = self.origin(of: record)
+        let origin = self.applyInSourceRegion(of: record)
         let isFirst =
             record.region != record.timestamp.region
             && self.records.first { $0.timestamp == record.timestamp && $0.region == record.region }
@@ -99,12 +99,12 @@ struct VersionPropagation {
     }
 
     /// The decision of the region that wrote the version.
-    private func origin(of record: ApplyEvent) -> ApplyEvent? {
+    private func applyInSourceRegion(of record: ReplicaApplyEvent) -> ReplicaApplyEvent? {
         self.records.first { $0.timestamp == record.timestamp && $0.region == record.timestamp.region }
     }
 
     /// Which of the versions a message carried.
-    private func carriedVersion(of message: SentMessage) -> ApplyEvent? {
+    private func findVersion(carriedBy message: SentMessage) -> ReplicaApplyEvent? {
         self.records.first { record in
             guard record.region == self.region(of: message.from) else { return false }
             return message.carries(entry: record.sequence, of: record.partition)
@@ -117,9 +117,9 @@ struct VersionPropagation {
         RegionRank(self.regionOfNode[Int(node)])
     }
 
-    private func step(_ message: SentMessage, _ record: ApplyEvent) -> FailureExplanation.Step {
+    private func explainMessage(_ message: SentMessage, carrying record: ReplicaApplyEvent) -> FailureExplanation.Step {
         let names = (self.names[Int(message.from)], self.names[Int(message.to)])
-        let sending = "\(names.0) sends \(self.name(of: record)) to \(names.1)"
+        let sending = "\(names.0) sends \(self.versionName(of: record)) to \(names.1)"
         let outcome: String
         if let arrived = message.arrivedAt {
             let span = arrived.since(message.sentAt)

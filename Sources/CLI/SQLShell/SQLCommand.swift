@@ -33,14 +33,14 @@ public enum SQLCommand {
         _ command: ParsedCommand,
         _ console: Console
     ) throws(ClusterError) -> Bool {
-        var steps = try self.scriptReader(command)
-        let cluster = try ClusterDirectory.running(named: command.value("--cluster"))
-        let session = Session(cluster, region: cluster.regions.first?.name ?? "", console)
-        session.isJSON = command.has("--json")
-        if let name = command.value("--region") {
+        var steps = try self.makeScriptReader(command)
+        let cluster = try ClusterDirectory.runningCluster(named: command.optionValue("--cluster"))
+        let session = ShellSession(cluster, region: cluster.regions.first?.name ?? "", console)
+        session.isJSON = command.hasOption("--json")
+        if let name = command.optionValue("--region") {
             guard try session.switchRegion(to: name) == .done else { return false }
         }
-        if let time = command.value("--watch") {
+        if let time = command.optionValue("--watch") {
             guard let query = try steps?.next(), try steps?.next() == nil else {
                 throw ClusterError(
                     "--watch requires exactly one query",
@@ -49,21 +49,21 @@ public enum SQLCommand {
             }
             return try session.watchQuery(query, every: time) == .done
         }
-        if steps != nil { return try self.performAll(&steps!, session) }
-        try Prompt(session).runLoop()
+        if steps != nil { return try self.executeScript(&steps!, in: session) }
+        try InteractivePrompt(session).runLoop()
         return true
     }
 
     /// Returns the statements to run, or nil for an interactive session.
-    private static func scriptReader(_ command: ParsedCommand) throws(ClusterError) -> SQLScriptReader? {
-        guard command.has("--file") || !command.has("--encoding") else {
+    private static func makeScriptReader(_ command: ParsedCommand) throws(ClusterError) -> SQLScriptReader? {
+        guard command.hasOption("--file") || !command.hasOption("--encoding") else {
             throw ClusterError(
                 "--encoding requires --file",
                 hint: "For a pipe, add --file /dev/stdin"
             )
         }
-        if let statement = command.positional(0) {
-            guard !command.has("--file") else {
+        if let statement = command.positional(at: 0) {
+            guard !command.hasOption("--file") else {
                 throw ClusterError(
                     "use a statement or --file, not both",
                     hint: "Nothing was run. Run them as separate commands."
@@ -71,30 +71,30 @@ public enum SQLCommand {
             }
             return SQLScriptReader(Array(statement.utf8))
         }
-        if let path = command.value("--file") {
-            return try SQLScriptReader(file: path, encoding: try command.encoding())
+        if let path = command.optionValue("--file") {
+            return try SQLScriptReader(file: path, encoding: try command.parseEncoding())
         }
         return isatty(STDIN_FILENO) == 0 ? SQLScriptReader([], rest: .standardInput) : nil
     }
 
     /// Executes statements in order, stopping at the first failure.
-    @MainActor private static func performAll(
+    @MainActor private static func executeScript(
         _ steps: inout SQLScriptReader,
-        _ session: Session
+        in session: ShellSession
     ) throws(ClusterError) -> Bool {
         var done = 0
         while let step = try steps.next() {
-            guard !Session.isQuit(step) else { return true }
-            let outcome = try session.perform(step)
+            guard !ShellSession.isQuit(step) else { return true }
+            let outcome = try session.executeInput(step)
             // Ctrl-C during a statement or a watch ends the entire script.
-            guard !Interrupt.wasReceived else { return false }
+            guard !InterruptSignal.wasReceived else { return false }
             guard outcome != .done else {
                 done += 1
                 continue
             }
-            let name = ItemText.replacingControls(step.trimmed.prefix { !$0.isNewline }.prefix(60))
+            let name = ShellItemFormatter.replacingControlCharacters(step.trimmed.prefix { !$0.isNewline }.prefix(60))
             if done > 0 {
-                session.console.error(
+                session.console.printError(
                     "stopped at statement \(done + 1): \(name)",
                     hint: "\(done == 1 ? "The one" : "The \(done)") before it completed; later "
                         + "statements were not run."

@@ -95,17 +95,17 @@ public enum AccessControlCommands {
         """
 
     public static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
-        let context = try ClusterSecurityContext(named: command.value("--cluster"))
+        let context = try ClusterSecurityContext(named: command.optionValue("--cluster"))
         let keys = KeysCommand(cluster: context, command: command, console: console)
         let audit = AuditCommand(cluster: context, command: command, console: console)
         switch command.spec.name {
-        case "keys": try keys.list()
-        case "key add": try keys.add(command.positionals[0])
-        case "key env": try keys.printCredentials(of: command.positional(0))
-        case "key remove": try keys.remove(command.positionals[0])
-        case "key load": try keys.load(command.positionals[0])
-        case "key rotate": try keys.rotate()
-        case "audit": try audit.list()
+        case "keys": try keys.listKeys()
+        case "key add": try keys.addPrincipal(command.positionals[0])
+        case "key env": try keys.printCredentials(of: command.positional(at: 0))
+        case "key remove": try keys.removePrincipal(command.positionals[0])
+        case "key load": try keys.loadKeyFile(command.positionals[0])
+        case "key rotate": try keys.rotateEncryptionKey()
+        case "audit": try audit.listCalls()
         case "policy suggest": try audit.suggestPolicy()
         default:
             return try ExplainCommand(cluster: context, command: command, console: console).run()

@@ -13,9 +13,9 @@ struct AuditCommand {
     let command: ParsedCommand
     let console: Console
 
-    func list() throws(ClusterError) {
-        let isJSON = self.command.has("--json")
-        let text = self.command.value("--limit")
+    func listCalls() throws(ClusterError) {
+        let isJSON = self.command.hasOption("--json")
+        let text = self.command.optionValue("--limit")
         guard let last = Int(text ?? String(isJSON ? Int.max : 50)), last > 0 else {
             throw ClusterError(
                 "--limit \(text ?? "") is not a positive number",
@@ -40,7 +40,7 @@ struct AuditCommand {
         var table = ReportTable(headings: [
             "time (UTC)", "principal", "region", "operation", "table", "outcome",
         ])
-        for record in lines.suffix(last).compactMap(TrailRecord.init) {
+        for record in lines.suffix(last).compactMap(AuditTrailRecord.init) {
             let field = { (name: String) -> String in record.json[name]?.string ?? "" }
             let caller = record.caller.isEmpty ? "nobody" : record.caller
             let tables = record.tables.joined(separator: ", ")
@@ -73,37 +73,37 @@ struct AuditCommand {
         }
         self.console.print(policy.document)
         if callers.count > 1 {
-            self.console.error(
+            self.console.printError(
                 "this policy covers the calls of several principals: "
                     + callers.sorted().prefix(10).joined(separator: ", "),
                 hint: "To select one: --as PRINCIPAL"
             )
         }
         if self.cluster.settings?.audit == .control {
-            self.console.error(
+            self.console.printError(
                 "the audit trail does not record item-level calls",
-                hint: ClusterSecurityContext.hint("audit: all")
+                hint: ClusterSecurityContext.enableSettingHint("audit: all")
             )
         }
     }
 
     /// Visits the records that match the options, oldest first, and reports gaps in the trail.
-    private func forEachRecord(_ body: (TrailRecord, ArraySlice<UInt8>) -> Void)
+    private func forEachRecord(_ body: (AuditTrailRecord, ArraySlice<UInt8>) -> Void)
         throws(ClusterError)
     {
         let path = self.cluster.directory.auditFile
         guard Files.exists(path) || self.cluster.settings?.audit != .off else {
-            throw ClusterError("this cluster keeps no audit trail", hint: ClusterSecurityContext.hint("audit: all"))
+            throw ClusterError("this cluster keeps no audit trail", hint: ClusterSecurityContext.enableSettingHint("audit: all"))
         }
         let since = try self.startTime()
         var corrupted = 0
         for file in [path + ".1", path] where !Files.isMissing(file) {
-            guard let bytes = fileBytes(file) else {
+            guard let bytes = readFileBytes(file) else {
                 throw ClusterError("cannot read \(file)", hint: "")
             }
             // Skip a final line without a newline, which is still being written.
             for line in bytes[..<(bytes.lastIndex(of: 0x0A) ?? 0)].split(separator: 0x0A) {
-                guard let record = TrailRecord(line) else {
+                guard let record = AuditTrailRecord(line) else {
                     corrupted += 1
                     continue
                 }
@@ -113,40 +113,40 @@ struct AuditCommand {
         self.reportGaps(corrupted: corrupted)
     }
 
-    private func matchesFilters(_ record: TrailRecord, since: String) -> Bool {
+    private func matchesFilters(_ record: AuditTrailRecord, since: String) -> Bool {
         let command = self.command
         return record.json["eventTime"]?.string ?? "" >= since
-            && command.value("--as").map(record.matchesCaller) ?? true
-            && command.value("--table").map(record.tables.contains) ?? true
-            && command.value("--operation").map { $0 == record.operation } ?? true
-            && (record.error != nil || !command.has("--errors"))
+            && command.optionValue("--as").map(record.matchesCaller) ?? true
+            && command.optionValue("--table").map(record.tables.contains) ?? true
+            && command.optionValue("--operation").map { $0 == record.operation } ?? true
+            && (record.error != nil || !command.hasOption("--errors"))
     }
 
     /// Returns the `--since` time in the records' format, which can be compared as a string.
     private func startTime() throws(ClusterError) -> String {
-        guard let text = self.command.value("--since") else { return "" }
-        guard let span = try? Quantity.duration(text) else {
+        guard let text = self.command.optionValue("--since") else { return "" }
+        guard let span = try? Quantity.parseDuration(text) else {
             throw ClusterError(
                 "--since \(text) is not a duration",
                 hint: "For example: --since 10m"
             )
         }
-        let now = TimeText.now
-        return String(TimestampFormat.label(WallTime(nanoseconds: now - min(now, span))).dropLast(4))
+        let now = LocalTimeFormat.now
+        return String(TimestampFormat.formatStreamLabel(WallTime(nanoseconds: now - min(now, span))).dropLast(4))
     }
 
     private func reportGaps(corrupted: Int) {
         let path = self.cluster.directory.auditFile
-        if corrupted > 0 { self.console.error("skipped invalid records in \(path): \(corrupted)") }
+        if corrupted > 0 { self.console.printError("skipped invalid records in \(path): \(corrupted)") }
         if Files.exists(path + ".1") {
-            self.console.error("the trail keeps its latest 64 to 128 MB: earlier calls may be gone")
+            self.console.printError("the trail keeps its latest 64 to 128 MB: earlier calls may be gone")
         }
         guard let trail = (try? self.cluster.reloadAuthentication())?.trail else { return }
         if trail.lost > 0 {
-            self.console.error("up to \(trail.lost) calls are missing: \(trail.failure ?? "")")
+            self.console.printError("up to \(trail.lost) calls are missing: \(trail.failure ?? "")")
         }
         if trail.strangersLeftOut > 0 {
-            self.console.error(
+            self.console.printError(
                 "\(trail.strangersLeftOut) more unauthenticated calls were rejected; only ten per "
                     + "second are recorded"
             )

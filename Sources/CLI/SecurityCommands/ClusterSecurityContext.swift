@@ -14,11 +14,11 @@ struct ClusterSecurityContext {
 
     init(named name: String?) throws(ClusterError) {
         do throws(ClusterError) {
-            let state = try ClusterDirectory.running(named: name)
+            let state = try ClusterDirectory.runningCluster(named: name)
             self.state = state
             self.directory = ClusterDirectory(cluster: state.name)
         } catch {
-            let found = (name.map { [$0] } ?? Files.names(in: ClusterDirectory.root))
+            let found = (name.map { [$0] } ?? Files.entryNames(in: ClusterDirectory.root))
                 .map { ClusterDirectory(cluster: $0) }.filter { Files.exists($0.topologyFile) }
             guard found.count == 1 else { throw error }
             self.state = nil
@@ -37,32 +37,32 @@ struct ClusterSecurityContext {
     /// - Throws: If a running gateway does not respond.
     func reloadAuthentication() throws(ClusterError) -> GatewayAPI.AuthStatus? {
         guard self.state != nil, self.settings?.inspectsRequests != false else { return nil }
-        return try self.call(GatewayAPI.authStatus, .init()).value
+        return try self.callGateway(GatewayAPI.authStatus, .init()).value
     }
 
     /// Calls a route of the gateway; `json` is the response as it was sent.
-    func call<Request, Response>(
+    func callGateway<Request, Response>(
         _ route: Route<Request, Response>,
         _ request: Request
     ) throws(ClusterError) -> (value: Response, json: JSONValue) {
         guard let port = self.state?.gatewayPort else {
             throw ClusterError("the cluster is not running", hint: "Start it: atoll up")
         }
-        let (target, body) = route.encode(request)
-        let bytes = HTTPRequestBuilder.control(route.method.name, target, host: "127.0.0.1")
-            .bytes(body: body?.serialized() ?? [])
-        guard let (status, json) = try? BlockingConnection(port: port).exchange(bytes, timeoutMilliseconds: 10_000)
+        let (target, body) = route.encodeRequest(request)
+        let bytes = HTTPRequestBuilder.controlRequest(route.method.name, target, host: "127.0.0.1")
+            .serialize(body: body?.serialized() ?? [])
+        guard let (status, json) = try? BlockingConnection(port: port).sendAndReceive(bytes, timeoutMilliseconds: 10_000)
         else { throw ClusterError("the gateway is not responding", hint: "See why: atoll status") }
         if status == 200, let value: Response = try? json.decoded() { return (value, json) }
         throw ClusterError(
             status == 200
                 ? "cannot read the gateway's response; it may run another version of Atoll"
                 : APIError(status: status, body: json, from: "the gateway").message,
-            hint: status == 409 ? Self.hint("policies: enforced") : ""
+            hint: status == 409 ? Self.enableSettingHint("policies: enforced") : ""
         )
     }
 
-    static func hint(_ setting: String) -> String {
+    static func enableSettingHint(_ setting: String) -> String {
         "Set \"security: {\(setting)}\" in the topology; then: atoll down; atoll up FILE"
     }
 }

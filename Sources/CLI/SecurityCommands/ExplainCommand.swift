@@ -12,12 +12,12 @@ struct ExplainCommand {
     let console: Console
 
     func run() throws(ClusterError) -> Int32 {
-        let (explanation, json) = try self.cluster.call(GatewayAPI.explain, try self.makeRequest())
-        self.console.print(json, for: self.command, or: self.text(explanation))
+        let (explanation, json) = try self.cluster.callGateway(GatewayAPI.explain, try self.makeRequest())
+        self.console.print(json, for: self.command, or: self.renderExplanation(explanation))
         if self.cluster.settings?.policies == .ignored {
-            self.console.error(
+            self.console.printError(
                 "this cluster enforces no policies",
-                hint: ClusterSecurityContext.hint("policies: enforced")
+                hint: ClusterSecurityContext.enableSettingHint("policies: enforced")
             )
         }
         if explanation.isInconclusive { return ExitCode.inconclusive }
@@ -26,7 +26,7 @@ struct ExplainCommand {
 
     private func makeRequest() throws(ClusterError) -> GatewayAPI.AuthRequest {
         var query = GatewayAPI.AuthRequest { $0.ask = "explain" }
-        let (operation, name) = (self.command.positional(0), self.command.value("--as"))
+        let (operation, name) = (self.command.positional(at: 0), self.command.optionValue("--as"))
         guard operation != nil || name != nil else { return query }
         guard let operation, let name else {
             throw ClusterError(
@@ -36,15 +36,15 @@ struct ExplainCommand {
             )
         }
         (query.as, query.operation) = (name, operation)
-        query.region = self.command.value("--region")
-        guard let request = self.command.positional(1) else { return query }
+        query.region = self.command.optionValue("--region")
+        guard let request = self.command.positional(at: 1) else { return query }
         guard request.hasPrefix("{") else {
             let limit = InputLimit("a request", mebibytes: 8)
             query.request = try TextFile.readJSON(request, limit: limit)
             return query
         }
         do throws(InputError) {
-            query.request = try TextFile(name: "request", utf8: Array(request.utf8)).json()
+            query.request = try TextFile(name: "request", utf8: Array(request.utf8)).parseJSON()
         } catch {
             throw ClusterError(
                 error.description,
@@ -54,7 +54,7 @@ struct ExplainCommand {
         return query
     }
 
-    private func text(_ explanation: GatewayAPI.Explanation) -> String {
+    private func renderExplanation(_ explanation: GatewayAPI.Explanation) -> String {
         let style = self.console.style
         let verdict =
             explanation.isInconclusive
@@ -75,7 +75,7 @@ struct ExplainCommand {
         // A transaction can have 100 members, so show only the denied ones if there are any.
         let rejected = needs.filter { !$0.allowed }
         let shown = rejected.isEmpty ? needs : rejected
-        for need in shown.prefix(Self.permissionsMax) { lines += [""] + self.lines(of: need) }
+        for need in shown.prefix(Self.permissionsMax) { lines += [""] + self.renderPermission(need) }
         if shown.count > Self.permissionsMax {
             lines += ["", "and \(shown.count - Self.permissionsMax) more; all: --json"]
         }
@@ -87,7 +87,7 @@ struct ExplainCommand {
 
     private static let permissionsMax = 8
 
-    private func lines(of need: GatewayAPI.Explanation.Need) -> [String] {
+    private func renderPermission(_ need: GatewayAPI.Explanation.Need) -> [String] {
         let style = self.console.style
         var lines = ["  \(style.bold(escapedLine(need.action))) on \(escapedLine(need.resource))"]
         for key in need.keys.members ?? [] {
@@ -100,7 +100,7 @@ struct ExplainCommand {
         if case let statement?? = need.decidedBy {
             lines.append(
                 "    \(isAllowed ? style.green("allowed") : style.red("denied")) by "
-                    + Self.name(statement)
+                    + Self.describeStatement(statement)
             )
         } else if need.overBudget == true {
             lines.append(
@@ -117,13 +117,13 @@ struct ExplainCommand {
             + need.statements.map { statement in
                 let verdict = statement.applies == true ? "applies" : "does not apply"
                 return
-                    "      \(escapedLine(statement.effect)) \(Self.name(statement)) \(verdict): "
+                    "      \(escapedLine(statement.effect)) \(Self.describeStatement(statement)) \(verdict): "
                     + escapedLine(statement.reason)
             }
     }
 
     /// `identity policy own-items, Statement[0] (OwnItems)`.
-    private static func name(_ statement: GatewayAPI.Explanation.Statement) -> String {
+    private static func describeStatement(_ statement: GatewayAPI.Explanation.Statement) -> String {
         let type = escapedLine(statement.type)
         let policy = ["resource", "boundary"].contains(type) ? "" : " " + escapedLine(statement.policy)
         let sid = statement.sid.map { " (\(escapedLine($0)))" } ?? ""

@@ -14,7 +14,7 @@ struct KeyStore {
         Files.isMissing(self.path) ? [:] : try TextFile.readJSON(self.path, limit: Self.limit)
     }
 
-    static func keyring(of json: JSONValue, hint: String = "") throws(ClusterError) -> Keyring {
+    static func parseKeyring(_ json: JSONValue, hint: String = "") throws(ClusterError) -> Keyring {
         do throws(KeyringError) {
             return try Keyring(json)
         } catch {
@@ -34,9 +34,9 @@ struct KeyStore {
         let before = discardingExisting ? .null : try self.read()
         var json = before
         try edit(&json)
-        let keyring = try Self.keyring(of: json, hint: "Nothing was changed.")
+        let keyring = try Self.parseKeyring(json, hint: "Nothing was changed.")
         guard json != before else { return keyring }
-        let bytes = Array((json.pretty() + "\n").utf8)
+        let bytes = Array((json.prettyPrinted() + "\n").utf8)
         guard bytes.count <= Keyring.bytesMax else {
             throw ClusterError(
                 "\(self.path) would have more than \(Keyring.bytesMax >> 20) MB",

@@ -20,18 +20,18 @@ struct KeysCommand {
     private static let expiredKeptFor: UInt64 = 86_400
 
     private var store: KeyStore { KeyStore(path: self.cluster.directory.keysFile) }
-    private var now: UInt64 { TimeText.now / 1_000_000_000 }
+    private var now: UInt64 { LocalTimeFormat.now / 1_000_000_000 }
 
-    func list() throws(ClusterError) {
-        let keyring = try KeyStore.keyring(
-            of: try self.store.read(),
+    func listKeys() throws(ClusterError) {
+        let keyring = try KeyStore.parseKeyring(
+            try self.store.read(),
             hint: "Fix \(self.store.path). A running gateway keeps using the keys that it last "
                 + "loaded."
         )
         try self.reloadGatewayKeys()
         let rows =
-            keyring.keys.map { Self.row($0.identity, $0) } + keyring.roles.map { Self.row($0, nil) }
-        guard !self.command.has("--json") else {
+            keyring.keys.map { Self.makeListRow($0.identity, $0) } + keyring.roles.map { Self.makeListRow($0, nil) }
+        guard !self.command.hasOption("--json") else {
             return self.console.print(
                 ["file": .string(self.store.path), "keys": .array(rows)] as JSONValue
             )
@@ -40,10 +40,10 @@ struct KeysCommand {
         for row in rows {
             let expiry = row["expires"]?.uint64.map { seconds -> TableCell in
                 seconds <= self.now
-                    ? .bad("expired") : .plain(TimeText.localTime(seconds * 1_000_000_000))
+                    ? .bad("expired") : .plain(LocalTimeFormat.localTime(seconds * 1_000_000_000))
             }
             let cells = ["name", "kind", "key"].map { TableCell.plain(row[$0]?.string ?? "") }
-            let policies = row.texts("policies").joined(separator: ", ")
+            let policies = row.stringArrayMember("policies").joined(separator: ", ")
             table.addRow(cells + [.plain(policies), expiry ?? .plain("")])
         }
         self.console.print(
@@ -55,7 +55,7 @@ struct KeysCommand {
         )
     }
 
-    private static func row(_ identity: Identity, _ key: AccessKey?) -> JSONValue {
+    private static func makeListRow(_ identity: Identity, _ key: AccessKey?) -> JSONValue {
         let (principal, granted) = (identity.principal, identity.permissions)
         let role = principal.role.map { key == nil ? $0 : "\($0)/\(principal.name)" }
         let policies = granted.identity + (granted.boundary.map { [$0] } ?? []) + granted.session
@@ -73,15 +73,15 @@ struct KeysCommand {
 
     // MARK: Changes
 
-    func add(_ name: String) throws(ClusterError) {
-        let isRole = self.command.has("--role")
+    func addPrincipal(_ name: String) throws(ClusterError) {
+        let isRole = self.command.hasOption("--role")
         let group = isRole ? "roles" : "users"
-        var grants: JSONValue = ["policies": try self.policies()]
-        grants["account"] = self.command.value("--account").map { .string($0) }
-        grants["tags"] = try self.pairs("--tag")
-        grants["context"] = try self.pairs("--context")
-        if let path = self.command.value("--boundary") {
-            grants["boundary"] = try Self.policy(in: path)
+        var grants: JSONValue = ["policies": try self.readPolicyFiles()]
+        grants["account"] = self.command.optionValue("--account").map { .string($0) }
+        grants["tags"] = try self.parseKeyValueOption("--tag")
+        grants["context"] = try self.parseKeyValueOption("--context")
+        if let path = self.command.optionValue("--boundary") {
+            grants["boundary"] = try Self.readPolicyFile(at: path)
         }
         var isNew = true
         var dropped: [String] = []
@@ -91,14 +91,14 @@ struct KeysCommand {
             dropped = ["boundary", "account", "tags", "context"].filter {
                 members[name]?[$0] != nil && grants[$0] == nil
             }
-            var key = isRole ? [:] : AccessKeyGenerator.json("AKIA")
+            var key = isRole ? [:] : AccessKeyGenerator.makeCredentials(prefix: "AKIA")
             for part in ["key", "secret"] { key[part] = members[name]?[part] ?? key[part] }
-            members[name] = key.adding(grants)
+            members[name] = key.addingMembers(grants)
             file[group] = members
         }
         try self.reloadGatewayKeys()
         if !dropped.isEmpty {
-            self.console.error(
+            self.console.printError(
                 "removed from \(name), because this command did not specify them: "
                     + "\(dropped.joined(separator: ", "))"
             )
@@ -112,24 +112,24 @@ struct KeysCommand {
         )
     }
 
-    func remove(_ name: String) throws(ClusterError) {
+    func removePrincipal(_ name: String) throws(ClusterError) {
         try self.store.update { (file) throws(ClusterError) in
             let before = file
             if name == Keyring.root { file["root"] = nil }
             file["users"]?[name] = nil
             file["roles"]?[name] = nil
             guard file != before else { throw self.unknownPrincipalError(name) }
-            file["sessions"] = .array(file.list("sessions").filter { $0["role"]?.string != name })
+            file["sessions"] = .array(file.arrayMember("sessions").filter { $0["role"]?.string != name })
         }
         try self.reloadGatewayKeys()
         self.console.print("removed \(name == Keyring.root ? "the root key" : name)\n")
     }
 
-    func rotate() throws(ClusterError) {
+    func rotateEncryptionKey() throws(ClusterError) {
         guard self.cluster.settings?.atRest == .encrypted else {
             throw ClusterError(
                 "encryption at rest is not enabled",
-                hint: ClusterSecurityContext.hint("at-rest: encrypted") + " --fresh, which empties all tables"
+                hint: ClusterSecurityContext.enableSettingHint("at-rest: encrypted") + " --fresh, which empties all tables"
             )
         }
         let path = self.cluster.directory.storageKeys
@@ -148,7 +148,7 @@ struct KeysCommand {
         }
     }
 
-    func load(_ path: String) throws(ClusterError) {
+    func loadKeyFile(_ path: String) throws(ClusterError) {
         let json = try TextFile.readJSON(path, limit: KeyStore.limit)
         let keyring = try self.store.update(discardingExisting: true) { $0 = json }
         try self.reloadGatewayKeys()
@@ -166,14 +166,14 @@ struct KeysCommand {
         let keyring = try self.store.update { (file) throws(ClusterError) in
             guard file["roles"]?[name] == nil else {
                 let session = try self.newSession(of: name)
-                file["sessions"] = .array(self.retainedSessions(file.list("sessions")) + [session])
+                file["sessions"] = .array(self.retainedSessions(file.arrayMember("sessions")) + [session])
                 id = session["key"]
                 return
             }
-            if name == Keyring.root { file["root"] = file["root"] ?? AccessKeyGenerator.json("AKIA") }
+            if name == Keyring.root { file["root"] = file["root"] ?? AccessKeyGenerator.makeCredentials(prefix: "AKIA") }
             id = (name == Keyring.root ? file["root"] : file["users"]?[name])?["key"]
             let roleOption = ["--session", "--for", "--policy", "--context"].first(
-                where: self.command.has
+                where: self.command.hasOption
             )
             if let option = roleOption, id != nil {
                 throw ClusterError(
@@ -186,7 +186,7 @@ struct KeysCommand {
             throw self.unknownPrincipalError(name)
         }
         try self.reloadGatewayKeys()
-        guard !self.command.has("--json") else { return self.console.print(Self.json(key)) }
+        guard !self.command.hasOption("--json") else { return self.console.print(Self.credentialProcessJSON(key)) }
         self.console.printVerbatim(
             "export AWS_ACCESS_KEY_ID=\(Escape.shell(key.id))\n"
                 + "export AWS_SECRET_ACCESS_KEY=\(Escape.shell(key.secret))\n"
@@ -195,60 +195,60 @@ struct KeysCommand {
         )
     }
 
-    private static func json(_ key: AccessKey) -> JSONValue {
+    private static func credentialProcessJSON(_ key: AccessKey) -> JSONValue {
         var json: JSONValue = [
             "Version": 1, "AccessKeyId": .string(key.id), "SecretAccessKey": .string(key.secret),
         ]
         json["SessionToken"] = key.token.map { .string($0) }
-        json["Expiration"] = key.expiresAt.map { .string(TimestampFormat.label($0).dropLast(4) + "Z") }
+        json["Expiration"] = key.expiresAt.map { .string(TimestampFormat.formatStreamLabel($0).dropLast(4) + "Z") }
         return json
     }
 
     private func newSession(of role: String) throws(ClusterError) -> JSONValue {
-        let text = self.command.value("--for") ?? "1h"
-        guard let span = try? Quantity.duration(text), span <= .seconds(30 * 86_400) else {
+        let text = self.command.optionValue("--for") ?? "1h"
+        guard let span = try? Quantity.parseDuration(text), span <= .seconds(30 * 86_400) else {
             throw ClusterError(
                 "--for \(text) is not a duration of up to 30d",
                 hint: "For example: --for 15m"
             )
         }
-        let name = self.command.value("--session") ?? Keyring.sessionName
-        var session = (["role": .string(role), "name": .string(name)] as JSONValue).adding(
-            AccessKeyGenerator.json("ASIA")
+        let name = self.command.optionValue("--session") ?? Keyring.sessionName
+        var session = (["role": .string(role), "name": .string(name)] as JSONValue).addingMembers(
+            AccessKeyGenerator.makeCredentials(prefix: "ASIA")
         )
-        session["token"] = .string(AccessKeyGenerator.random(64))
+        session["token"] = .string(AccessKeyGenerator.randomString(length: 64))
         session["expires"] = .integer(self.now + span / 1_000_000_000)
-        session["context"] = try self.pairs("--context")
-        if self.command.has("--policy") { session["policies"] = try self.policies() }
+        session["context"] = try self.parseKeyValueOption("--context")
+        if self.command.hasOption("--policy") { session["policies"] = try self.readPolicyFiles() }
         return session
     }
 
     private func retainedSessions(_ sessions: [JSONValue]) -> [JSONValue] {
-        func end(_ session: JSONValue) -> UInt64 { session["expires"]?.uint64 ?? 0 }
-        return sessions.filter { end($0) > self.now - Self.expiredKeptFor }
-            .sorted { end($0) < end($1) }.suffix(Self.sessionsMax - 1)
+        func expiryTime(_ session: JSONValue) -> UInt64 { session["expires"]?.uint64 ?? 0 }
+        return sessions.filter { expiryTime($0) > self.now - Self.expiredKeptFor }
+            .sorted { expiryTime($0) < expiryTime($1) }.suffix(Self.sessionsMax - 1)
     }
 
     // MARK: Options
 
     /// Reads the `--policy` files, naming each policy after its file.
-    private func policies() throws(ClusterError) -> JSONValue {
+    private func readPolicyFiles() throws(ClusterError) -> JSONValue {
         var policies = JSONValue.object([])
-        for path in self.command.values("--policy") {
+        for path in self.command.optionValues("--policy") {
             var name = String(path.split(separator: "/").last ?? "")
             if name.hasSuffix(".json") { name.removeLast(5) }
-            policies[policies[name] == nil ? name : path] = try Self.policy(in: path)
+            policies[policies[name] == nil ? name : path] = try Self.readPolicyFile(at: path)
         }
         return policies
     }
 
-    private static func policy(in path: String) throws(ClusterError) -> JSONValue {
+    private static func readPolicyFile(at path: String) throws(ClusterError) -> JSONValue {
         try TextFile.readJSON(path, limit: InputLimit("a policy", mebibytes: 1))
     }
 
-    private func pairs(_ option: String) throws(ClusterError) -> JSONValue? {
+    private func parseKeyValueOption(_ option: String) throws(ClusterError) -> JSONValue? {
         var pairs = JSONValue.object([])
-        for pair in self.command.values(option) {
+        for pair in self.command.optionValues(option) {
             guard let sign = pair.firstIndex(of: "=") else {
                 throw ClusterError(
                     "\(option) \(pair) has no value",
@@ -257,7 +257,7 @@ struct KeysCommand {
             }
             pairs[String(pair[..<sign])] = .string(String(pair[sign...].dropFirst()))
         }
-        return self.command.has(option) ? pairs : nil
+        return self.command.hasOption(option) ? pairs : nil
     }
 
     /// Makes the gateway apply the key file, and warns if the cluster does not enforce it.
@@ -267,14 +267,14 @@ struct KeysCommand {
         }
         guard let settings = self.cluster.settings else { return }
         if settings.signatures == .ignored {
-            self.console.error(
+            self.console.printError(
                 "this cluster checks no signatures: any key is accepted",
-                hint: ClusterSecurityContext.hint("policies: enforced")
+                hint: ClusterSecurityContext.enableSettingHint("policies: enforced")
             )
-        } else if settings.policies == .ignored, self.command.has("--policy") {
-            self.console.error(
+        } else if settings.policies == .ignored, self.command.hasOption("--policy") {
+            self.console.printError(
                 "this cluster enforces no policies: every valid key has full access",
-                hint: ClusterSecurityContext.hint("policies: enforced")
+                hint: ClusterSecurityContext.enableSettingHint("policies: enforced")
             )
         }
     }

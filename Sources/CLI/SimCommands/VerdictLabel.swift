@@ -23,7 +23,7 @@ public enum VerdictLabel: String, Sendable {
         }
     }
 
-    public func text(_ style: TextStyle) -> String {
+    public func styledText(_ style: TextStyle) -> String {
         switch self {
         case .pass: style.green(self.rawValue)
         case .fail: style.red(self.rawValue)

@@ -10,14 +10,14 @@ extension ClusterError {
         )
     }
 
-    static func noSpace(_ reason: String) -> ClusterError {
+    static func insufficientDiskSpace(_ reason: String) -> ClusterError {
         ClusterError(
             "not enough disk space to load the snapshot: \(reason)",
             hint: "Nothing was loaded. Free some space in \(ClusterDirectory.root), and try again."
         )
     }
 
-    static func damaged(_ name: String, _ reason: String) -> ClusterError {
+    static func damagedSnapshot(_ name: String, reason: String) -> ClusterError {
         ClusterError(
             "\(name) is damaged: \(reason)",
             hint: "Nothing was loaded. Copy or save the snapshot again."

@@ -11,7 +11,7 @@ import UserText
 public struct SnapshotCommands {
     private let command: ParsedCommand
     private let console: Console
-    private let reader: DataReader
+    private let reader: OfflineNodeReader
     private let store = SnapshotStore()
     private let began = readClock(CLOCK_MONOTONIC)
 
@@ -48,7 +48,7 @@ public struct SnapshotCommands {
     public static func run(
         _ command: ParsedCommand,
         _ console: Console,
-        _ reader: DataReader
+        _ reader: OfflineNodeReader
     ) throws(ClusterError) -> Int32 {
         let commands = SnapshotCommands(command: command, console: console, reader: reader)
         switch command.spec.verb {
@@ -62,12 +62,12 @@ public struct SnapshotCommands {
 
     /// Installs the snapshot that `--snapshot` names, if any, and returns the start command to run
     /// next.
-    public static func prepare(
+    public static func installSnapshotIfRequested(
         _ command: ParsedCommand,
         _ console: Console,
-        _ reader: DataReader
+        _ reader: OfflineNodeReader
     ) throws(ClusterError) -> ParsedCommand {
-        guard let snapshot = command.value("--snapshot"), !command.has("--attach") else {
+        guard let snapshot = command.optionValue("--snapshot"), !command.hasOption("--attach") else {
             return command
         }
         return try SnapshotCommands(command: command, console: console, reader: reader)
@@ -77,17 +77,17 @@ public struct SnapshotCommands {
     private var elapsed: UInt64 { readClock(CLOCK_MONOTONIC) - self.began }
 
     private func save(_ snapshot: String) throws(ClusterError) {
-        let file = try self.store.file(snapshot)
-        let cluster = try ClusterDirectory.running(named: self.command.value("--cluster"))
-        try self.store.prepare()
+        let file = try self.store.resolveFile(snapshot)
+        let cluster = try ClusterDirectory.runningCluster(named: self.command.optionValue("--cluster"))
+        try self.store.createDirectories()
         // If the cluster's files are private, their copies must be private too.
         let topology = ClusterDirectory(cluster: cluster.name).topologyFile
         let running = try? Topology.load(nameOrPath: topology, defaultName: "atoll")
         if running?.security.inside == .closed { umask(0o077) }
-        guard access(Files.directory(of: file.path), W_OK) == 0 else {
+        guard access(Files.parentDirectory(of: file.path), W_OK) == 0 else {
             throw ClusterError(file: FileError("write", file.path))
         }
-        guard !Files.exists(file.path) || (try? file.manifest()) != nil else {
+        guard !Files.exists(file.path) || (try? file.readManifest()) != nil else {
             throw ClusterError(
                 "\(file.path) already exists and is not a snapshot",
                 hint: "Choose another file, or delete that one."
@@ -102,10 +102,10 @@ public struct SnapshotCommands {
         self.reportProgress("packing", manifest)
         try file.pack(scratch.path, manifest)
         try self.store.cacheUnpacked(scratch.path, of: file, isOwn: true)
-        var json = self.json(snapshot, file, manifest)
+        var json = self.summaryJSON(name: snapshot, file: file, manifest: manifest)
         json["stoodStillNs"] = .integer(response.stoodStillNs)
         json["tookNs"] = .integer(self.elapsed)
-        guard !self.command.has("--json") else { return self.console.print(json) }
+        guard !self.command.hasOption("--json") else { return self.console.print(json) }
         let still = DisplayFormat.duration(response.stoodStillNs)
         self.console.print(
             "saved \(cluster.name) in \(DisplayFormat.duration(self.elapsed)); nodes were paused for "
@@ -119,13 +119,13 @@ public struct SnapshotCommands {
     private func load(_ snapshot: String) throws(ClusterError) {
         let file = try self.store.existingFile(snapshot)
         let start = "atoll up --snapshot \(Escape.shell(snapshot))"
-        let lock = try SnapshotLock(self.runningCluster(orStart: start), timeout: Self.timeout)
+        let lock = try SnapshotLock(self.requireRunningCluster(startHint: start), timeout: Self.timeout)
         defer { lock.release() }
         let cluster = lock.cluster
         let directory = ClusterDirectory(cluster: cluster.name)
         let copy = try self.store.unpackedCopy(of: file) { self.reportProgress("unpacking", $0) }
-        let stage = try self.stage(copy, named: snapshot, in: directory, supervisor: cluster.pid)
-        let ports = try ClusterPorts.checked(stage.topology, offset: cluster.portOffset)
+        let stage = try self.stageSnapshot(copy, named: snapshot, in: directory, supervisor: cluster.pid)
+        let ports = try ClusterPorts.makeValidated(stage.topology, offset: cluster.portOffset)
         guard ports.gateway == cluster.gatewayPort else {
             throw ClusterError(
                 "\(snapshot) uses endpoint port \(ports.gateway), but \(cluster.name) uses port "
@@ -148,7 +148,7 @@ public struct SnapshotCommands {
                     + "\(directory.path)/former"
             )
         }
-        var json = self.json(snapshot, file, copy.manifest)
+        var json = self.summaryJSON(name: snapshot, file: file, manifest: copy.manifest)
         json["tookNs"] = .integer(self.elapsed)
         json["withheld"] = .array(stage.disabledFunctions.map { .string($0) })
         json["recording"] = response.recording.map { .string($0) } ?? .null
@@ -159,22 +159,22 @@ public struct SnapshotCommands {
         }
         json["faults"] = .array(faults.map { .string($0.title) })
         if faults.count < copy.manifest.faults.count {
-            self.console.error(
+            self.console.printError(
                 "some of the snapshot's faults could not be restored",
                 hint: "See why: atoll status"
             )
         }
-        guard !self.command.has("--json") else { return self.console.print(json) }
+        guard !self.command.hasOption("--json") else { return self.console.print(json) }
         var text = "loaded \(snapshot) in \(DisplayFormat.duration(self.elapsed)): \(cluster.name) is as it "
-        text += "was at \(Self.time(copy.manifest))\n"
+        text += "was at \(Self.formatSavedTime(copy.manifest))\n"
         for fault in faults { text += "  active fault: \(fault.id) \(fault.title)\n" }
         if let past = response.recording { text += "  previous recording: \(past)\n" }
         self.console.print(text)
     }
 
-    private func runningCluster(orStart start: String) throws(ClusterError) -> ClusterState {
+    private func requireRunningCluster(startHint start: String) throws(ClusterError) -> ClusterState {
         do throws(ClusterError) {
-            return try ClusterDirectory.running(named: self.command.value("--cluster"))
+            return try ClusterDirectory.runningCluster(named: self.command.optionValue("--cluster"))
         } catch {
             guard error.hint.hasPrefix("Start") else { throw error }
             throw ClusterError(error.message, hint: "Start one from it: \(start)")
@@ -203,26 +203,26 @@ public struct SnapshotCommands {
     /// - Returns: The command that starts a cluster with that data.
     private func prepareStart(from snapshot: String) throws(ClusterError) -> ParsedCommand {
         let copy = try self.store.unpackedCopy(of: self.store.existingFile(snapshot)) { self.reportProgress("unpacking", $0) }
-        let name = self.command.value("--cluster") ?? copy.manifest.cluster
-        try ClusterDirectory.check(clusterName: name)
+        let name = self.command.optionValue("--cluster") ?? copy.manifest.cluster
+        try ClusterDirectory.validate(clusterName: name)
         let directory = ClusterDirectory(cluster: name)
         let requested = StartCommand(self.command)
-        let beside = requested.line(adding: [("--cluster", "NAME"), ("--port-offset", "1000")])
+        let beside = requested.commandLine(adding: [("--cluster", "NAME"), ("--port-offset", "1000")])
         let lock = try DirectoryLock.acquire(directory) { beside }
         defer { lock.release() }
-        let held = [directory.nodesDirectory, directory.buckets].flatMap(Files.names)
+        let held = [directory.nodesDirectory, directory.buckets].flatMap(Files.entryNames)
         guard held.isEmpty || requested.isFresh else {
             throw ClusterError(
                 "\(directory.path) holds data, which \(snapshot) would replace",
                 hint: "Replace the data: \(requested.freshStartLine); or keep it: \(beside)"
             )
         }
-        let stage = try self.stage(copy, named: snapshot, in: directory, supervisor: 0)
+        let stage = try self.stageSnapshot(copy, named: snapshot, in: directory, supervisor: 0)
         try self.checkSecurity(of: directory, isPreservedBy: stage.topology, snapshot: snapshot)
         let replacement = SnapshotInstaller(in: directory)
         try withClusterError {
             try replacement.commit(staged: stage.scratch.path)
-            try replacement.finish()
+            try replacement.finishPendingInstall()
             try Files.remove(directory.stateFile)
         }
         var start = self.command
@@ -238,20 +238,20 @@ public struct SnapshotCommands {
         var table = ReportTable(headings: ["snapshot", "saved", "size", "cluster", "regions"])
         var entries: [JSONValue] = []
         for name in self.store.names {
-            let file = try self.store.file(name)
+            let file = try self.store.resolveFile(name)
             let size = TableCell.number(DisplayFormat.bytes(UInt64(Files.size(file.path))))
-            guard let manifest = try? file.manifest() else {
+            guard let manifest = try? file.readManifest() else {
                 entries.append(["name": .string(name), "file": .string(file.path)])
                 table.addRow([.plain(name), .bad("unreadable"), size, .plain(""), .plain("")])
                 continue
             }
-            entries.append(self.json(name, file, manifest))
+            entries.append(self.summaryJSON(name: name, file: file, manifest: manifest))
             table.addRow([
-                .plain(name), .plain(Self.time(manifest)), size, .plain(manifest.cluster),
+                .plain(name), .plain(Self.formatSavedTime(manifest)), size, .plain(manifest.cluster),
                 .plain(manifest.regions.joined(separator: " ")),
             ])
         }
-        if self.command.has("--json") {
+        if self.command.hasOption("--json") {
             return self.console.print(["snapshots": .array(entries)] as JSONValue)
         }
         let none = "No named snapshots. Save one: atoll snapshot save NAME\n"
@@ -260,7 +260,7 @@ public struct SnapshotCommands {
 
     private func delete(_ snapshot: String) throws(ClusterError) {
         let file = try self.store.existingFile(snapshot)
-        if !self.store.names.contains(snapshot) { _ = try file.manifest() }
+        if !self.store.names.contains(snapshot) { _ = try file.readManifest() }
         guard unlink(file.path) == 0 else {
             throw ClusterError(file: FileError("delete", file.path))
         }
@@ -282,7 +282,7 @@ public struct SnapshotCommands {
         ).value
     }
 
-    private func stage(
+    private func stageSnapshot(
         _ copy: SnapshotStore.UnpackedCopy,
         named snapshot: String,
         in directory: ClusterDirectory,
@@ -290,10 +290,10 @@ public struct SnapshotCommands {
     ) throws(ClusterError) -> StagedSnapshot {
         let faults = copy.manifest.faults.compactMap { $0["request"] }
         let arrival = SnapshotStartup(of: snapshot, supervisorPID: Int(supervisor), faults: faults)
-        let trusts = self.command.has("--trust")
+        let trusts = self.command.hasOption("--trust")
         let stage = try StagedSnapshot(copy, in: directory, arrival, trusts: trusts, self.reader)
         if !stage.disabledFunctions.isEmpty {
-            self.console.error(
+            self.console.printError(
                 "\(snapshot) was saved elsewhere, so these trigger functions are disabled:"
                     + stage.disabledFunctions.map { "\n  a function that " + $0 }.joined(),
                 hint: "To enable them: atoll snapshot load \(Escape.shell(snapshot)) --trust"
@@ -304,11 +304,11 @@ public struct SnapshotCommands {
     }
 
     private func reportProgress(_ work: String, _ manifest: SnapshotManifest) {
-        guard manifest.bytes > Self.quietBytesMax, !self.command.has("--json") else { return }
+        guard manifest.bytes > Self.quietBytesMax, !self.command.hasOption("--json") else { return }
         self.console.print("\(work) \(DisplayFormat.bytes(UInt64(manifest.bytes))) …\n")
     }
 
-    private func json(_ snapshot: String, _ file: SnapshotFile, _ manifest: SnapshotManifest) -> JSONValue {
+    private func summaryJSON(name snapshot: String, file: SnapshotFile, manifest: SnapshotManifest) -> JSONValue {
         [
             "name": .string(snapshot), "file": .string(file.path),
             "bytes": .integer(Files.size(file.path)), "savedNs": .integer(manifest.savedAt),
@@ -322,7 +322,7 @@ public struct SnapshotCommands {
         manifest.faults.map { Escape.terminal($0["title"]?.string ?? "?", max: .max) }
     }
 
-    private static func time(_ manifest: SnapshotManifest) -> String {
-        String(TimeText.localTime(manifest.savedAt).prefix { $0 != "." })
+    private static func formatSavedTime(_ manifest: SnapshotManifest) -> String {
+        String(LocalTimeFormat.localTime(manifest.savedAt).prefix { $0 != "." })
     }
 }

@@ -35,18 +35,18 @@ struct SnapshotFile {
         defer { for path in [packed, beside] { unlink(path) } }
         try withClusterError {
             if link(packed, beside) != 0 {
-                try FileTree.copy(packed, bytes: Files.size(packed), to: beside)
+                try SnapshotFileTree.copyFile(packed, bytes: Files.size(packed), to: beside)
             }
             let file = open(beside, O_RDONLY | O_CLOEXEC)
             defer { close(file) }
             guard fsync(file) == 0 else { throw FileError("write", self.path) }
             try Files.move(beside, to: self.path)
-            try Files.sync(Files.directory(of: self.path))
+            try Files.sync(Files.parentDirectory(of: self.path))
         }
     }
 
     /// Reads only the manifest at the start of the archive.
-    func manifest() throws(ClusterError) -> SnapshotManifest { try self.openArchive().manifest }
+    func readManifest() throws(ClusterError) -> SnapshotManifest { try self.openArchive().manifest }
 
     /// Extracts all files into an empty folder and verifies them.
     func unpack(into root: String, onStart: (SnapshotManifest) -> Void) throws(ClusterError) -> SnapshotManifest {
@@ -70,7 +70,7 @@ struct SnapshotFile {
                     if link(root + "/" + first, path) != 0 { throw FileError("write", path) }
                     continue
                 }
-                let isComplete = try FileTree.writeSparseFile(path, bytes: file.bytes) { target, limit in
+                let isComplete = try SnapshotFileTree.writeSparseFile(path, bytes: file.bytes) { target, limit in
                     tar.read(upTo: limit).withUnsafeBytes { bytes in
                         UnsafeMutableRawBufferPointer(start: target, count: limit)
                             .copyMemory(from: bytes)
@@ -78,20 +78,20 @@ struct SnapshotFile {
                     }
                 }
                 guard isComplete else {
-                    throw ClusterError.damaged(self.path, tar.failure ?? "the file is truncated")
+                    throw ClusterError.damagedSnapshot(self.path, reason: tar.failure ?? "the file is truncated")
                 }
             }
             let line = manifest.json.serialized()
             try Files.write(line, to: root + "/" + SnapshotManifest.fileName)
         }
         guard tar.read(upTo: 1).isEmpty else {
-            throw .damaged(self.path, "it contains more data than its manifest lists")
+            throw .damagedSnapshot(self.path, reason: "it contains more data than its manifest lists")
         }
-        if let failure = tar.failure { throw .damaged(self.path, failure) }
+        if let failure = tar.failure { throw .damagedSnapshot(self.path, reason: failure) }
         if let corrupt = manifest.firstCorruptFile(in: root, byChecksums: true) {
-            throw .damaged(
+            throw .damagedSnapshot(
                 self.path,
-                "\(Escape.terminal(corrupt, max: .max)) does not match its checksum"
+                reason: "\(Escape.terminal(corrupt, max: .max)) does not match its checksum"
             )
         }
         return manifest
@@ -106,7 +106,7 @@ struct SnapshotFile {
             line += bytes
             if line.last == 0x0A { return (tar, try SnapshotManifest(line.dropLast(), of: self.path)) }
         }
-        if tar.hasDamagedFrame, let failure = tar.failure { throw .damaged(self.path, failure) }
+        if tar.hasDamagedFrame, let failure = tar.failure { throw .damagedSnapshot(self.path, reason: failure) }
         throw .notASnapshot(self.path)
     }
 }

@@ -32,7 +32,7 @@ struct SnapshotLock {
             )
         }
         self.file = file
-        self.cluster = try ClusterDirectory.running(named: cluster.name)
+        self.cluster = try ClusterDirectory.runningCluster(named: cluster.name)
     }
 
     func release() { close(self.file) }

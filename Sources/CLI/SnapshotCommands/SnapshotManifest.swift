@@ -32,11 +32,11 @@ public struct SnapshotManifest {
 
     var cluster: String { self.json["cluster"]?.string ?? "" }
     var regions: [String] {
-        self.json.list("regions").compactMap(\.string).map { Escape.terminal($0, max: .max) }
+        self.json.arrayMember("regions").compactMap(\.string).map { Escape.terminal($0, max: .max) }
     }
     var savedAt: UInt64 { self.json["savedNs"]?.uint64 ?? 0 }
     /// The faults that were active, each with its `title` and `request`.
-    var faults: [JSONValue] { self.json.list("faults") }
+    var faults: [JSONValue] { self.json.arrayMember("faults") }
     public var bytes: Int { self.files.reduce(0) { $0 + ($1.sameAs == nil ? $1.bytes : 0) } }
     /// Every path that the manifest refers to.
     public var paths: [String] {
@@ -46,7 +46,7 @@ public struct SnapshotManifest {
     /// Builds the manifest for a copy of a cluster's directory.
     init(of root: String, faults: [JSONValue]) throws(ClusterError) {
         let membership = try Self.loadMembership(in: root)
-        let entries = try withClusterError { try FileTree.entries(in: root) }
+        let entries = try withClusterError { try SnapshotFileTree.listEntries(in: root) }
         var firsts: [String: JSONValue] = [:]
         var files: [JSONValue] = []
         for entry in entries {
@@ -74,8 +74,8 @@ public struct SnapshotManifest {
         }
         let json: JSONValue = [
             "atollSnapshot": .integer(Self.layout),
-            "format": .integer(formats.max() ?? Formats.own.written),
-            "build": .string(AtollBinary.own.build), "savedNs": .integer(TimeText.now),
+            "format": .integer(formats.max() ?? FormatVersions.own.written),
+            "build": .string(AtollBinary.own.build), "savedNs": .integer(LocalTimeFormat.now),
             "cluster": .string(membership.cluster),
             "regions": .array(membership.regions.filter { !$0.isGone }.map { .string($0.name) }),
             "faults": .array(faults),
@@ -97,8 +97,8 @@ public struct SnapshotManifest {
             )
         }
         self.json = json
-        self.folders = json.list("folders").map { $0.string ?? "" }
-        self.files = json.list("files").map { file in
+        self.folders = json.arrayMember("folders").map { $0.string ?? "" }
+        self.files = json.arrayMember("files").map { file in
             File(
                 path: file["path"]?.string ?? "",
                 bytes: file["bytes"]?.int ?? -1,
@@ -108,23 +108,23 @@ public struct SnapshotManifest {
         }
         if let path = self.paths.first(where: { !Self.isClusterPath($0) }) {
             let shown = Escape.terminal(path, max: 200)
-            throw .damaged(name, "it lists \"\(shown)\", which is not a cluster file")
+            throw .damagedSnapshot(name, reason: "it lists \"\(shown)\", which is not a cluster file")
         }
         guard self.files.allSatisfy({ (0...Self.fileBytesMax).contains($0.bytes) }),
-            self.faults.count <= Self.faultsMax, PlainName.isValid(self.cluster),
+            self.faults.count <= Self.faultsMax, NameValidator.isValid(self.cluster),
             self.savedAt < 1 << 62
-        else { throw .damaged(name, "its manifest has invalid values") }
+        else { throw .damagedSnapshot(name, reason: "its manifest has invalid values") }
     }
 
     /// Rejects a data format that this binary's nodes cannot read.
     public func checkFormat(of name: String) throws(ClusterError) {
         let format = self.json["format"]?.int ?? 0
-        guard !Formats.own.reads(format) else { return }
-        let other = format > Int(Formats.own.newest) ? "a newer" : "an older"
+        guard !FormatVersions.own.canRead(format) else { return }
+        let other = format > Int(FormatVersions.own.newest) ? "a newer" : "an older"
         let build = Escape.terminal(self.json["build"]?.string ?? "?", max: .max)
         throw ClusterError(
             "\(name) was saved by \(other) Atoll (format \(format), this one reads "
-                + "\(Formats.own.readText))",
+                + "\(FormatVersions.own.readText))",
             hint: "Load it with the Atoll version that saved it: build \(build)."
         )
     }
@@ -152,7 +152,7 @@ public struct SnapshotManifest {
         // Split by bytes, as the kernel does: a slash with a combining accent is one `Character`.
         let names = Array(path.utf8).split(separator: 0x2F, omittingEmptySubsequences: false)
         let first = String(decoding: names[0], as: UTF8.self)
-        return (FileTree.folders.contains(first) || FileTree.files.contains(path))
+        return (SnapshotFileTree.folders.contains(first) || SnapshotFileTree.files.contains(path))
             && path.utf8.count <= 2_048
             && names.allSatisfy { ![[], [0x2E], [0x2E, 0x2E]].contains($0) && !$0.contains(0) }
     }

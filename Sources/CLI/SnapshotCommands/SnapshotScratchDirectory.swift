@@ -9,7 +9,7 @@ final class SnapshotScratchDirectory {
     init(in parent: String) throws(ClusterError) {
         let path = "\(parent)/\(self.number)"
         self.path = path
-        for name in Files.names(in: parent) where !ProcessTable.isAlive(Int32(name) ?? 0) {
+        for name in Files.entryNames(in: parent) where !ProcessTable.isAlive(Int32(name) ?? 0) {
             try? Files.remove(parent + "/" + name)
         }
         try withClusterError {

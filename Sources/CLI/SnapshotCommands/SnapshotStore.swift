@@ -16,7 +16,7 @@ struct SnapshotStore {
         var path: String
         var manifest: SnapshotManifest
         /// Whether the snapshot was saved locally, so that its trigger commands can be trusted.
-        var isOwn: Bool { Files.exists(self.path + "/own") }
+        var isSavedLocally: Bool { Files.exists(self.path + "/own") }
     }
 
     private static let fileExtension = ".tar.zst"
@@ -25,17 +25,17 @@ struct SnapshotStore {
     private var copies: String { self.path + "/unpacked" }
 
     var names: [String] {
-        Files.names(in: self.path).filter { $0.hasSuffix(Self.fileExtension) }
+        Files.entryNames(in: self.path).filter { $0.hasSuffix(Self.fileExtension) }
             .map { String($0.dropLast(Self.fileExtension.count)) }
     }
 
     /// Resolves a command-line name or path to a snapshot file, which need not exist.
-    func file(_ argument: String) throws(ClusterError) -> SnapshotFile {
+    func resolveFile(_ argument: String) throws(ClusterError) -> SnapshotFile {
         if argument.contains("/") || argument.contains(".") {
-            let path = Files.absolute(argument.hasPrefix("./") ? String(argument.dropFirst(2)) : argument)
+            let path = Files.absolutePath(argument.hasPrefix("./") ? String(argument.dropFirst(2)) : argument)
             return SnapshotFile(path: Files.resolvingSymlinks(path))
         }
-        guard PlainName.isValid(argument) else {
+        guard NameValidator.isValid(argument) else {
             throw ClusterError(
                 "\"\(argument)\" is not a valid snapshot name",
                 hint: "Use up to 64 letters, digits, - and _. A file path must contain a dot or a "
@@ -47,11 +47,11 @@ struct SnapshotStore {
 
     /// Resolves a command-line name or path to a snapshot file that must exist.
     func existingFile(_ argument: String) throws(ClusterError) -> SnapshotFile {
-        let file = try self.file(argument)
+        let file = try self.resolveFile(argument)
         guard Files.exists(file.path) else {
             throw ClusterError(
                 "there is no snapshot \(argument)"
-                    + Suggestion.suffix(for: argument, among: self.names, otherwise: ""),
+                    + SpellingSuggestion.didYouMeanSuffix(for: argument, among: self.names, otherwise: ""),
                 hint: "\"atoll snapshots\" lists the names. A file path must contain a dot or a "
                     + "slash."
             )
@@ -59,11 +59,11 @@ struct SnapshotStore {
         return file
     }
 
-    func prepare() throws(ClusterError) { try withClusterError { try Files.createDirectory(self.copies) } }
+    func createDirectories() throws(ClusterError) { try withClusterError { try Files.createDirectory(self.copies) } }
 
     /// Returns the unpacked copy of a file, unpacking it unless an intact copy exists.
     func unpackedCopy(of file: SnapshotFile, onUnpack: (SnapshotManifest) -> Void) throws(ClusterError) -> UnpackedCopy {
-        let path = self.copies + "/" + Self.key(file.path)
+        let path = self.copies + "/" + Self.cacheKey(forPath: file.path)
         let line = (try? Files.read(path + "/" + SnapshotManifest.fileName)) ?? []
         // Copies are not synced to disk, so verify their checksums after a reboot.
         let boot = Array(ProcessTable.bootID.utf8)
@@ -84,9 +84,9 @@ struct SnapshotStore {
 
     /// Moves a folder into the cache as the unpacked copy of a file.
     func cacheUnpacked(_ folder: String, of file: SnapshotFile, isOwn: Bool) throws(ClusterError) {
-        let path = self.copies + "/" + Self.key(file.path)
+        let path = self.copies + "/" + Self.cacheKey(forPath: file.path)
         self.removeStaleCopies()
-        try self.prepare()
+        try self.createDirectories()
         try withClusterError {
             try Files.write(Array(file.path.utf8), to: folder + "/source")
             try Files.write(Array(ProcessTable.bootID.utf8), to: folder + "/boot")
@@ -98,15 +98,15 @@ struct SnapshotStore {
 
     /// Deletes the copies of files that are gone or changed.
     func removeStaleCopies() {
-        for key in Files.names(in: self.copies) {
+        for key in Files.entryNames(in: self.copies) {
             let source = (try? Files.read("\(self.copies)/\(key)/source")) ?? []
-            guard Self.key(String(decoding: source, as: UTF8.self)) != key else { continue }
+            guard Self.cacheKey(forPath: String(decoding: source, as: UTF8.self)) != key else { continue }
             // Ignore failures, because a leftover copy only wastes space.
             try? Files.remove(self.copies + "/" + key)
         }
     }
 
-    private static func key(_ path: String) -> String {
+    private static func cacheKey(forPath path: String) -> String {
         "\(Files.inode(path) ?? ""):\(Files.size(path)):\(Files.modificationTime(path))"
     }
 }

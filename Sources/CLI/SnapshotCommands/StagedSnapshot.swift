@@ -32,16 +32,16 @@ struct StagedSnapshot {
         in directory: ClusterDirectory,
         _ arrival: SnapshotStartup,
         trusts: Bool,
-        _ reader: DataReader
+        _ reader: OfflineNodeReader
     ) throws(ClusterError) {
         let scratch = try SnapshotScratchDirectory(in: SnapshotInstaller(in: directory).staging)
         let staged = ClusterDirectory(path: scratch.path)
         let origin = copy.manifest.cluster
         self.scratch = scratch
         do throws(FileError) {
-            try FileTree.copy(copy.path, into: staged.path)
+            try SnapshotFileTree.copy(copy.path, into: staged.path)
         } catch {
-            throw error.code == ENOSPC ? .noSpace(error.description) : ClusterError(file: error)
+            throw error.code == ENOSPC ? .insufficientDiskSpace(error.description) : ClusterError(file: error)
         }
         do throws(TopologyError) {
             self.topology = try Topology.load(nameOrPath: staged.topologyFile, defaultName: origin)
@@ -55,16 +55,16 @@ struct StagedSnapshot {
         _ = try SnapshotManifest.loadMembership(in: staged.path)
         try staged.checkDecryptable(with: directory)
         _ = try StartupPlan(self.topology, cluster: origin, in: staged, isFresh: false, reader)
-        let keepsFunctions = trusts || copy.isOwn
+        let keepsFunctions = trusts || copy.isSavedLocally
         if !keepsFunctions { self.disabledFunctions = Self.describeFunctions(in: staged.functions) }
         try withClusterError {
             if !keepsFunctions { try Files.remove(staged.functions) }
             // Create empty entries for anything that the snapshot lacks, so that no current data
             // survives.
-            for folder in FileTree.folders.map({ staged.path + "/" + $0 }) + [staged.jobs] {
+            for folder in SnapshotFileTree.folders.map({ staged.path + "/" + $0 }) + [staged.jobs] {
                 try Files.createDirectory(folder)
             }
-            var files = FileTree.files.filter { !Files.exists(staged.path + "/" + $0) }
+            var files = SnapshotFileTree.files.filter { !Files.exists(staged.path + "/" + $0) }
                 .map { ($0, [UInt8]()) }
             files.append((SnapshotInstaller.originName, Array(origin.utf8)))
             files.append((SnapshotInstaller.topologyName, try Files.read(staged.topologyFile)))
@@ -82,20 +82,20 @@ struct StagedSnapshot {
         guard statvfs(staged.path, &disk) == 0 else { return }
         let free = Int(clamping: disk.f_bavail * disk.f_frsize)
         var needed = min(Self.reserveBytes, Int(clamping: disk.f_blocks * disk.f_frsize) / 2)
-        for node in Files.names(in: staged.nodesDirectory) {
+        for node in Files.entryNames(in: staged.nodesDirectory) {
             let journal = staged.dataDirectory(node) + "/journal"
-            let bytes = Files.names(in: journal).reduce(0) { $0 + Files.size(journal + "/" + $1) }
+            let bytes = Files.entryNames(in: journal).reduce(0) { $0 + Files.size(journal + "/" + $1) }
             needed += Self.startBytes + min(bytes, Self.replayBytesMax)
         }
         guard free < needed else { return }
-        throw .noSpace(
+        throw .insufficientDiskSpace(
             "its nodes need \(DisplayFormat.bytes(UInt64(needed))) to start, and "
                 + "\(DisplayFormat.bytes(UInt64(free))) would be free"
         )
     }
 
     private static func describeFunctions(in folder: String) -> [String] {
-        Files.names(in: folder).compactMap { name in
+        Files.entryNames(in: folder).compactMap { name in
             let json = try? JSONValue(parsing: Files.read(folder + "/" + name))
             switch json.flatMap({ FunctionDefinition($0) }) {
             case .command(let arguments, let directory, let path):

@@ -26,8 +26,8 @@ struct TarHeader {
 
     /// Parses a block, or returns nil if its checksum or size is invalid.
     init?(_ block: [UInt8]) {
-        guard Self.number(block[Self.checksumField]) == Self.checksum(of: block),
-            let size = Self.number(block[Self.sizeField])
+        guard Self.parseNumber(block[Self.checksumField]) == Self.checksum(of: block),
+            let size = Self.parseNumber(block[Self.sizeField])
         else { return nil }
         self.isFile = [0, Kind.file.rawValue].contains(block[Self.kindOffset])
         self.size = size
@@ -37,31 +37,31 @@ struct TarHeader {
     static func padding(after size: Int) -> Int { -size & (self.blockBytes - 1) }
 
     /// Encodes a header for a member that root owns, truncating long names.
-    static func block(_ kind: Kind, name: String, size: Int, link: String, time: Int) -> [UInt8] {
+    static func encodeBlock(_ kind: Kind, name: String, size: Int, link: String, time: Int) -> [UInt8] {
         var block = [UInt8](repeating: 0, count: self.blockBytes)
-        func put(_ bytes: some Collection<UInt8>, at offset: Int) {
+        func writeBytes(_ bytes: some Collection<UInt8>, at offset: Int) {
             block.replaceSubrange(offset..<offset + bytes.count, with: bytes)
         }
-        func put(_ number: Int, in field: Range<Int>) {
+        func writeBytes(_ number: Int, in field: Range<Int>) {
             let digits = Array(String(number, radix: 8).utf8)
             if digits.count < field.count {
                 let zeros = [UInt8](repeating: 0x30, count: field.count - 1 - digits.count)
-                put(zeros + digits, at: field.lowerBound)
+                writeBytes(zeros + digits, at: field.lowerBound)
             } else {
                 block[field.lowerBound] = self.binaryMarker
-                put(withUnsafeBytes(of: number.bigEndian) { Array($0) }, at: field.upperBound - 8)
+                writeBytes(withUnsafeBytes(of: number.bigEndian) { Array($0) }, at: field.upperBound - 8)
             }
         }
         let (mode, owner, group, modified) = (100..<108, 108..<116, 116..<124, 136..<148)
-        put(name.utf8.prefix(self.nameBytesMax), at: 0)
-        put(kind == .directory ? 0o755 : 0o644, in: mode)
-        put(0, in: owner)
-        put(0, in: group)
-        put(size, in: self.sizeField)
-        put(time, in: modified)
-        put([kind.rawValue] + link.utf8.prefix(self.nameBytesMax), at: self.kindOffset)
-        put("ustar  ".utf8, at: 257)
-        put(self.checksum(of: block), in: self.checksumField)
+        writeBytes(name.utf8.prefix(self.nameBytesMax), at: 0)
+        writeBytes(kind == .directory ? 0o755 : 0o644, in: mode)
+        writeBytes(0, in: owner)
+        writeBytes(0, in: group)
+        writeBytes(size, in: self.sizeField)
+        writeBytes(time, in: modified)
+        writeBytes([kind.rawValue] + link.utf8.prefix(self.nameBytesMax), at: self.kindOffset)
+        writeBytes("ustar  ".utf8, at: 257)
+        writeBytes(self.checksum(of: block), in: self.checksumField)
         return block
     }
 
@@ -76,7 +76,7 @@ struct TarHeader {
         return sum
     }
 
-    private static func number(_ field: ArraySlice<UInt8>) -> Int? {
+    private static func parseNumber(_ field: ArraySlice<UInt8>) -> Int? {
         if field.first == self.binaryMarker {
             let bytes = field.dropFirst().drop { $0 == 0 }
             return bytes.count < 8 ? bytes.reduce(0) { $0 << 8 | Int($1) } : nil

@@ -57,7 +57,7 @@ final class TarReader {
         if block.allSatisfy({ $0 == 0 }) {
             // Read on to the end of the frame, where zstd verifies its checksum.
             self.isAtEnd = true
-            while self.fill() { self.skip(self.buffer.count) }
+            while self.fillBuffer() { self.skip(self.buffer.count) }
         } else if let header = TarHeader(block) {
             self.remaining = header.isFile ? header.size : 0
             self.gap = header.size - self.remaining + TarHeader.padding(after: header.size)
@@ -76,7 +76,7 @@ final class TarReader {
     }
 
     private func consume(upTo limit: Int) -> ArraySlice<UInt8> {
-        guard self.fill() else {
+        guard self.fillBuffer() else {
             self.failure = self.failure ?? "the file is truncated"
             return []
         }
@@ -86,10 +86,10 @@ final class TarReader {
     }
 
     /// Refills an empty buffer, and returns false at the end of the file or after a failure.
-    private func fill() -> Bool {
+    private func fillBuffer() -> Bool {
         do {
             while self.buffer.isEmpty, self.failure == nil {
-                if let piece = try self.decompressor.next() {
+                if let piece = try self.decompressor.nextChunk() {
                     self.buffer = piece[...]
                     continue
                 }

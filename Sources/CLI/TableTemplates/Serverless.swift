@@ -4,7 +4,7 @@ import UserText
 import YAML
 
 /// The configuration in `serverless.yml`, which its variables refer to.
-struct ServerlessService {
+struct ServerlessConfig {
     var root: YAMLNode
     /// The folder that `${file(…)}` is relative to.
     var folder: String
@@ -16,17 +16,17 @@ struct ServerlessService {
 extension TableFileReader {
     /// Reads the CloudFormation under `resources`, which may be a list of parts.
     mutating func readServerless(_ root: YAMLNode) {
-        self.functions.service = ServerlessService(
+        self.functions.service = ServerlessConfig(
             root: root,
-            folder: Files.directory(of: Files.absolute(self.path)),
+            folder: Files.parentDirectory(of: Files.absolutePath(self.path)),
             encoding: self.settings.encoding
         )
-        var stack = TemplateStack(path: self.path, name: "", confinesTables: true)
-        let region = self.expandSection(root.with("${opt:region, self:provider.region, ''}"), "the region")
+        var stack = CloudFormationStack(path: self.path, name: "", confinesTables: true)
+        let region = self.expandSection(root.makeScalar("${opt:region, self:provider.region, ''}"), "the region")
         stack.region = region?.text == "" ? nil : region?.text
         let service = root["service"]?["name"] == nil ? "self:service" : "self:service.name"
         let name = "${self:provider.stackName, '${\(service)}-${sls:stage}'}"
-        stack.name = self.expandSection(root.with(name), "the stack name")?.text ?? "stack"
+        stack.name = self.expandSection(root.makeScalar(name), "the stack name")?.text ?? "stack"
         guard let resources = self.expandSection(root["resources"], "resources") else { return }
         let parts = resources.elements.isEmpty ? [resources] : resources.elements
         self.readTemplates(parts.compactMap { self.expandSection($0, "a part of resources") }, stack)
@@ -34,14 +34,14 @@ extension TableFileReader {
 }
 
 /// Expands the Serverless Framework's variables, such as `${opt:stage, 'dev'}`.
-extension TemplateFunctions {
+extension TemplateEvaluator {
     private static let filesMax = 256
     private static let nestingMax = 8
 
     /// Expands a scalar; one that is a single variable may yield a list or a mapping.
-    mutating func expanded(_ node: YAMLNode, nesting: Int = 0) throws(Failure) -> YAMLNode? {
+    mutating func expandVariables(_ node: YAMLNode, nesting: Int = 0) throws(EvaluationError) -> YAMLNode? {
         let text = Array((node.text ?? "").utf8)
-        guard nesting <= Self.nestingMax else { throw Failure(node, "variables nest too deeply") }
+        guard nesting <= Self.nestingMax else { throw EvaluationError(node, "variables nest too deeply") }
         var (result, index) = ([UInt8](), 0)
         while index < text.count {
             guard Self.isVariable(text[index...]) else {
@@ -49,19 +49,19 @@ extension TemplateFunctions {
                 index += 1
                 continue
             }
-            guard let (sources, end) = Self.sources(in: text[(index + 2)...]) else {
-                throw Failure(node, "a variable has no closing brace")
+            guard let (sources, end) = Self.splitVariableSources(in: text[(index + 2)...]) else {
+                throw EvaluationError(node, "a variable has no closing brace")
             }
             let value = try self.resolveVariable(sources, at: node, nesting)
             if index == 0, end == text.count { return value }
             guard let part = value?.text else {
-                throw Failure(node, "${\(sources[0])} must be a string")
+                throw EvaluationError(node, "${\(sources[0])} must be a string")
             }
-            try self.spend(part.utf8.count, at: node)
+            try self.chargeBudget(part.utf8.count, at: node)
             result += part.utf8
             index = end
         }
-        return node.with(String(decoding: result, as: UTF8.self))
+        return node.makeScalar(String(decoding: result, as: UTF8.self))
     }
 
     /// Whether a variable begins here, unlike `${Name}` or `${AWS::Region}` of `Fn::Sub`.
@@ -73,7 +73,7 @@ extension TemplateFunctions {
     }
 
     /// Splits a variable at its commas, and returns the offset after its closing brace.
-    private static func sources(in text: ArraySlice<UInt8>) -> ([String], end: Int)? {
+    private static func splitVariableSources(in text: ArraySlice<UInt8>) -> ([String], end: Int)? {
         var (sources, start, depth, quote) = ([String](), text.startIndex, 0, UInt8?.none)
         for index in text.indices {
             let byte = text[index]
@@ -99,96 +99,96 @@ extension TemplateFunctions {
         _ sources: [String],
         at node: YAMLNode,
         _ nesting: Int
-    ) throws(Failure) -> YAMLNode? {
+    ) throws(EvaluationError) -> YAMLNode? {
         var name: String?
         for written in sources {
             if written == "null" { return nil }
-            try self.spend(32 + written.utf8.count, at: node)
-            let value = try self.expanded(node.with(written), nesting: nesting + 1)
+            try self.chargeBudget(32 + written.utf8.count, at: node)
+            let value = try self.expandVariables(node.makeScalar(written), nesting: nesting + 1)
             // A fallback can be a variable itself.
             if written.hasPrefix("${"), let value { return value }
             guard let source = value?.text else { continue }
             if source.first == "'" || source.first == "\"" {
-                return node.with(String(source.dropFirst().dropLast()))
+                return node.makeScalar(String(source.dropFirst().dropLast()))
             }
             guard source.contains(":") || source.hasPrefix("file(") else {
-                return node.with(source)
+                return node.makeScalar(source)
             }
             name = name ?? source
-            if let value = try self.lookUp(source, at: node) { return value }
+            if let value = try self.lookUpVariableSource(source, at: node) { return value }
         }
         let missing = name ?? sources[0]
-        throw Failure(node, "${\(missing)} has no value; \(self.missingValueHint(missing))")
+        throw EvaluationError(node, "${\(missing)} has no value; \(self.missingValueHint(missing))")
     }
 
-    private mutating func lookUp(_ source: String, at node: YAMLNode) throws(Failure) -> YAMLNode? {
-        if let text = self.lookUpOverride(source) { return node.with(text) }
+    private mutating func lookUpVariableSource(_ source: String, at node: YAMLNode) throws(EvaluationError) -> YAMLNode? {
+        if let text = self.lookUpOverride(source) { return node.makeScalar(text) }
         guard let root = self.service?.root else { return nil }
         let name = String(source.drop { $0 != ":" }.dropFirst())
-        func evaluate(_ text: String) throws(Failure) -> YAMLNode? {
-            try self.value(node.with(text))
+        func evaluate(_ text: String) throws(EvaluationError) -> YAMLNode? {
+            try self.evaluateNode(node.makeScalar(text))
         }
         switch source.prefix(while: { $0 != ":" && $0 != "(" }) {
         case "self":
-            let defaults = ["provider.stage": "dev", "provider.region": self.known["AWS::Region"]]
-            if let value = try self.member(name, of: root) { return value }
-            return defaults[name].flatMap { $0 }.map { node.with($0) }
-        case "opt": return self.lookUpOverride(name).map { node.with($0) }
-        case "env": return getenv(name).map { node.with(String(cString: $0)) }
+            let defaults = ["provider.stage": "dev", "provider.region": self.pseudoParameters["AWS::Region"]]
+            if let value = try self.resolvePath(name, in: root) { return value }
+            return defaults[name].flatMap { $0 }.map { node.makeScalar($0) }
+        case "opt": return self.lookUpOverride(name).map { node.makeScalar($0) }
+        case "env": return getenv(name).map { node.makeScalar(String(cString: $0)) }
         case "sls" where name == "stage": return try evaluate("${opt:stage, self:provider.stage}")
         case "aws" where name == "accountId":
-            return self.known["AWS::AccountId"].map { node.with($0) }
+            return self.pseudoParameters["AWS::AccountId"].map { node.makeScalar($0) }
         case "aws" where name == "region":
-            let region = self.lookUpOverride("AWS::Region") ?? self.known["AWS::Region"]
-            return region.map { node.with($0) }
+            let region = self.lookUpOverride("AWS::Region") ?? self.pseudoParameters["AWS::Region"]
+            return region.map { node.makeScalar($0) }
         case "param":
-            if let text = self.lookUpOverride(name) { return node.with(text) }
+            if let text = self.lookUpOverride(name) { return node.makeScalar(text) }
             for stage in [try evaluate("${sls:stage}")?.text ?? "", "default"] {
                 for path in ["params.\(stage).\(name)", "stages.\(stage).params.\(name)"] {
-                    if let value = try self.member(path, of: root) { return value }
+                    if let value = try self.resolvePath(path, in: root) { return value }
                 }
             }
             return nil
         case "file":
             let path = source.dropFirst(5).prefix { $0 != ")" }
-            guard let file = try self.include(path.trimmed, at: node) else { return nil }
-            return try self.member(String(source.drop { $0 != ")" }.dropFirst(2)), of: file)
+            guard let file = try self.includeFile(path.trimmed, at: node) else { return nil }
+            return try self.resolvePath(String(source.drop { $0 != ")" }.dropFirst(2)), in: file)
         default: return nil
         }
     }
 
     /// Follows a path such as `custom.tables.orders`, and expands the variables on the way.
-    private mutating func member(_ path: String, of root: YAMLNode) throws(Failure) -> YAMLNode? {
+    private mutating func resolvePath(_ path: String, in root: YAMLNode) throws(EvaluationError) -> YAMLNode? {
         var node = root
         for key in path.split(separator: ".") {
-            try self.spend(8 + node.entries.count, at: node)
+            try self.chargeBudget(8 + node.entries.count, at: node)
             let element = Int(key).flatMap {
                 node.elements.indices.contains($0) ? node.elements[$0] : nil
             }
             guard let next = node[String(key)] ?? element else { return nil }
-            guard let value = next.text == nil ? next : try self.value(next) else { return nil }
+            guard let value = next.text == nil ? next : try self.evaluateNode(next) else { return nil }
             node = value
         }
-        return try self.value(node)
+        return try self.evaluateNode(node)
     }
 
     /// Reads an included file, or returns nil if it does not exist.
     ///
     /// Its values take the position of the variable, because errors name only the main file.
-    private mutating func include(_ name: String, at node: YAMLNode) throws(Failure) -> YAMLNode? {
+    private mutating func includeFile(_ name: String, at node: YAMLNode) throws(EvaluationError) -> YAMLNode? {
         guard let service = self.service else { return nil }
         let name = name.filter { $0 != "'" && $0 != "\"" }
         let path = name.hasPrefix("/") ? name : service.folder + "/" + name
         if let file = service.files[path] { return file }
         guard Files.exists(path) else { return nil }
         guard [".yml", ".yaml", ".json"].contains(where: name.hasSuffix) else {
-            throw Failure(
+            throw EvaluationError(
                 node,
                 "\(name) is neither YAML nor JSON; pass the output of \"serverless print\""
             )
         }
         guard service.files.count < Self.filesMax else {
-            throw Failure(node, "more than \(Self.filesMax) files are included")
+            throw EvaluationError(node, "more than \(Self.filesMax) files are included")
         }
         let root: YAMLNode
         do throws(InputError) {
@@ -196,21 +196,21 @@ extension TemplateFunctions {
             let file = try TextFile(path, limit: limit, encoding: service.encoding)
             root = try TemplateDocument.parse(file)
         } catch {
-            try self.spend(1 << 20, at: node)
-            throw Failure(node, error.description)
+            try self.chargeBudget(1 << 20, at: node)
+            throw EvaluationError(node, error.description)
         }
-        let moved = try self.reposition(root, to: node)
+        let moved = try self.withSourcePosition(root, of: node)
         self.service?.files[path] = moved
         return moved
     }
 
-    private mutating func reposition(_ value: YAMLNode, to node: YAMLNode) throws(Failure) -> YAMLNode {
-        try self.spend(32 + (value.text?.utf8.count ?? 0), at: node)
+    private mutating func withSourcePosition(_ value: YAMLNode, of node: YAMLNode) throws(EvaluationError) -> YAMLNode {
+        try self.chargeBudget(32 + (value.text?.utf8.count ?? 0), at: node)
         var (elements, entries) = (value.elements, value.entries)
-        for index in elements.indices { elements[index] = try self.reposition(elements[index], to: node) }
+        for index in elements.indices { elements[index] = try self.withSourcePosition(elements[index], of: node) }
         for index in entries.indices {
             (entries[index].line, entries[index].column) = (node.line, node.column)
-            entries[index].value = try self.reposition(entries[index].value, to: node)
+            entries[index].value = try self.withSourcePosition(entries[index].value, of: node)
         }
         let content: YAMLNode.Content =
             switch value.content {

@@ -16,7 +16,7 @@ public struct TableCreationPlan: Equatable, Sendable {
     public var isStrong = false
     public var witness: String?
     /// The requests for settings that `CreateTable` does not take, in the order to send them.
-    public var settings: [TableSetting] = []
+    public var settings: [TableSetupRequest] = []
     /// The KMS key of each replica that has its own.
     public var keys: [String: String] = [:]
     /// The table class of each replica; empty if all have the same.
@@ -32,7 +32,7 @@ public struct TableCreationPlan: Equatable, Sendable {
 }
 
 /// A request that applies one setting to a replica of a new table.
-public struct TableSetting: Equatable, Sendable {
+public struct TableSetupRequest: Equatable, Sendable {
     public enum Kind: Sendable {
         /// Write auto scaling, which a provisioned table needs before it can have replicas.
         case writeScaling
@@ -74,15 +74,15 @@ struct TableSchemaSummary: Sendable {
     /// Summarizes a `CreateTable` request or a `DescribeTable` result; `expiry` is the TTL
     /// attribute.
     init(_ table: JSONValue, expiry: String?) {
-        let definitions = table.list("AttributeDefinitions")
-        self.all = [("the key", Self.key(table, definitions))]
+        let definitions = table.arrayMember("AttributeDefinitions")
+        self.all = [("the key", Self.describeKeySchema(table, definitions))]
         for kind in ["LocalSecondaryIndexes", "GlobalSecondaryIndexes", "VectorIndexes"] {
-            for index in table.list(kind) {
+            for index in table.arrayMember(kind) {
                 let name = index["IndexName"]?.string ?? "?"
                 let projection = index["Projection"]
-                let attributes = (projection?.texts("NonKeyAttributes") ?? []).sorted()
+                let attributes = (projection?.stringArrayMember("NonKeyAttributes") ?? []).sorted()
                 let key =
-                    kind == "VectorIndexes" ? Self.vector(index) : Self.key(index, definitions)
+                    kind == "VectorIndexes" ? Self.describeVectorIndex(index) : Self.describeKeySchema(index, definitions)
                 let words =
                     [kind == "LocalSecondaryIndexes" ? "local," : "", key]
                     + ["with", projection?["ProjectionType"]?.string ?? "ALL"] + attributes
@@ -98,19 +98,19 @@ struct TableSchemaSummary: Sendable {
     }
 
     /// Describes a vector index, such as `embedding (3, COSINE), tenant (HASH)`.
-    private static func vector(_ index: JSONValue) -> String {
-        func text(_ value: JSONValue?) -> String { value?.string ?? value?.numberText ?? "?" }
-        let settings = "\(text(index["Dimensions"])), \(text(index["DistanceFunction"]))"
-        let schema = index.list("SearchSchema").map {
-            "\(text($0["AttributeName"])) (\(text($0["SearchSchemaElementType"])))"
+    private static func describeVectorIndex(_ index: JSONValue) -> String {
+        func displayText(_ value: JSONValue?) -> String { value?.string ?? value?.numberText ?? "?" }
+        let settings = "\(displayText(index["Dimensions"])), \(displayText(index["DistanceFunction"]))"
+        let schema = index.arrayMember("SearchSchema").map {
+            "\(displayText($0["AttributeName"])) (\(displayText($0["SearchSchemaElementType"])))"
         }
-        let vector = "\(text(index["VectorAttribute"]?["AttributeName"])) (\(settings))"
+        let vector = "\(displayText(index["VectorAttribute"]?["AttributeName"])) (\(settings))"
         return ([vector] + schema.sorted()).joined(separator: ", ")
     }
 
     /// `pk (S), sk (N)`.
-    private static func key(_ schema: JSONValue, _ definitions: [JSONValue]) -> String {
-        schema.list("KeySchema").map { element in
+    private static func describeKeySchema(_ schema: JSONValue, _ definitions: [JSONValue]) -> String {
+        schema.arrayMember("KeySchema").map { element in
             let name = element["AttributeName"]?.string
             let definition = definitions.first { $0["AttributeName"]?.string == name }
             return "\(name ?? "?") (\(definition?["AttributeType"]?.string ?? "?"))"

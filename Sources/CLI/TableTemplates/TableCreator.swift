@@ -40,9 +40,9 @@ import UserText
         async throws(ClusterError) -> [String]
     {
         let regions = self.cluster.regions.map(\.name)
-        let file = try TableFile.read(path, TableFile.Settings(regions: regions))
+        let file = try TableDefinitionFile.read(path, TableDefinitionFile.Settings(regions: regions))
         try await self.createTables(file.tables.map(transform))
-        let lines = TablesView.noteLines(file.notes + self.notes, file.tables)
+        let lines = TableCreationReport.noteLines(file.notes + self.notes, file.tables)
         self.notes = []
         return file.tables.map { "table \($0.name)" } + lines
     }
@@ -62,7 +62,7 @@ import UserText
             }
             let index = next
             (next, inFlight) = (next + 1, inFlight + 1)
-            MainLoop.start {
+            MainLoop.startTask {
                 do throws(ClusterError) {
                     outcomes[index] = try await self.createTable(tables[index], existingIn: existing[index])
                 } catch {
@@ -92,8 +92,8 @@ import UserText
     private func existingRegions(of table: TableCreationPlan) async throws(ClusterError) -> [String] {
         var present: [String] = []
         for region in table.regions {
-            guard let found = try await self.client.find(table.name, in: region) else { continue }
-            let replicas = found.list("Replicas").compactMap { $0["RegionName"]?.string }
+            guard let found = try await self.client.findTable(table.name, in: region) else { continue }
+            let replicas = found.arrayMember("Replicas").compactMap { $0["RegionName"]?.string }
             let isStrong = found["MultiRegionConsistency"]?.string == "STRONG"
             if !replicas.isEmpty, isStrong != table.isStrong {
                 throw self.mismatchError(
@@ -140,21 +140,21 @@ import UserText
     ) async throws(ClusterError) -> Outcome {
         let home = present.first ?? table.regions[0]
         if present.isEmpty {
-            _ = try await self.client.call("CreateTable", table.request, in: home)
+            _ = try await self.client.callOperation("CreateTable", table.request, in: home)
             try await self.client.waitUntilActive(table.name, in: home, replicas: [])
         }
         let lacking = table.regions.filter { $0 != home && !present.contains($0) }
         let isNew = present.isEmpty
-        let settings = isNew || !lacking.isEmpty ? try await self.settings(of: table, home) : []
+        let settings = isNew || !lacking.isEmpty ? try await self.applicableSettings(of: table, home: home) : []
         for setting in settings where setting.kind == .writeScaling {
-            try await self.apply(setting, to: table, in: home)
+            try await self.applySetting(setting, to: table, in: home)
         }
         if table.isStrong, !lacking.isEmpty {
-            try await self.update(table.name, Self.mrscUpdate(for: table, replicas: lacking), in: home)
+            try await self.updateTable(table.name, with: Self.mrscUpdate(for: table, replicas: lacking), in: home)
         }
         for region in lacking where !table.isStrong {
             let create: JSONValue = ["Create": table.replicaCreateAction(in: region)]
-            try await self.update(table.name, ["ReplicaUpdates": [create]], in: home)
+            try await self.updateTable(table.name, with: ["ReplicaUpdates": [create]], in: home)
             try await self.client.waitUntilActive(table.name, in: home, replicas: [region])
         }
         for region in table.regions {
@@ -166,23 +166,23 @@ import UserText
         for setting in settings {
             let regions = isNew && setting.kind != .writeScaling ? [home] + lacking : lacking
             for region in regions where setting.region ?? region == region {
-                try await self.apply(setting, to: table, in: region)
+                try await self.applySetting(setting, to: table, in: region)
             }
         }
         // Protection comes last, so that the user can delete a table whose setup failed.
         for region in table.protected {
-            try await self.update(table.name, ["DeletionProtectionEnabled": true], in: region)
+            try await self.updateTable(table.name, with: ["DeletionProtectionEnabled": true], in: region)
         }
         return present.isEmpty ? .created : .extended(lacking)
     }
 
     /// Returns the settings to apply, without capacity if the table has another billing mode.
-    private func settings(
+    private func applicableSettings(
         of table: TableCreationPlan,
-        _ home: String
-    ) async throws(ClusterError) -> [TableSetting] {
+        home: String
+    ) async throws(ClusterError) -> [TableSetupRequest] {
         guard table.settings.contains(where: { $0.kind != .other }) else { return table.settings }
-        let found = try await self.client.describe(table.name, in: home)
+        let found = try await self.client.describeTable(table.name, in: home)
         let isOnDemand = found?["BillingModeSummary"]?["BillingMode"] == "PAY_PER_REQUEST"
         if isOnDemand == (table.request["BillingMode"] == "PAY_PER_REQUEST") {
             return table.settings
@@ -194,14 +194,14 @@ import UserText
     /// Applies a setting to one replica, and notes a rejection.
     ///
     /// A rejection is no failure, because a cluster may lack a service, such as Kinesis.
-    private func apply(
-        _ setting: TableSetting,
+    private func applySetting(
+        _ setting: TableSetupRequest,
         to table: TableCreationPlan,
         in region: String
     ) async throws(ClusterError) {
         let peer = setting.kind == .readOverride ? table.regions.first { $0 != region } : nil
         do {
-            _ = try await self.client.call(setting.operation, setting.body, in: peer ?? region)
+            _ = try await self.client.callOperation(setting.operation, setting.body, in: peer ?? region)
         } catch {
             // Only a rejection comes without a hint.
             guard error.hint.isEmpty else { throw error }
@@ -236,14 +236,14 @@ import UserText
                 "TableName": .string(table.name),
                 "TimeToLiveSpecification": ["Enabled": true, "AttributeName": .string(expiry)],
             ]
-            _ = try await self.client.call("UpdateTimeToLive", request, in: home)
+            _ = try await self.client.callOperation("UpdateTimeToLive", request, in: home)
         }
     }
 
-    private func update(_ table: String, _ change: JSONValue, in region: String)
+    private func updateTable(_ table: String, with change: JSONValue, in region: String)
         async throws(ClusterError)
     {
-        let request = change.adding(["TableName": .string(table)])
-        _ = try await self.client.call("UpdateTable", request, in: region)
+        let request = change.addingMembers(["TableName": .string(table)])
+        _ = try await self.client.callOperation("UpdateTable", request, in: region)
     }
 }

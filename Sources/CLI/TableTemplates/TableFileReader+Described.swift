@@ -4,12 +4,12 @@ import YAML
 
 /// Reads the output of `aws dynamodb describe-table` and the input of `create-table`.
 extension TableFileReader {
-    /// Reads one table; `isAlone` is true if the file has nothing else.
+    /// Reads one table; `isSingleRegion` is true if the file has nothing else.
     mutating func readTableDescription(_ response: YAMLNode, isAlone: Bool) {
         let node = response["Table"] ?? response["TableDescription"] ?? response
         guard node["TableName"] != nil || node["KeySchema"] != nil else {
             self.emptyReason = Self.noTableReason(response)
-            if !isAlone { self.report(response, self.emptyReason) }
+            if !isAlone { self.reportError(at: response, self.emptyReason) }
             return
         }
         // `jq -s add` puts the TTL beside the table, or into it.
@@ -19,19 +19,19 @@ extension TableFileReader {
             $0.key != ttl
                 && ($0.key != "DisassociationProtectionEnabled" || $0.value.text != "true")
         }
-        let own = node.with(entries: entries)
-        var table = self.properties(own, of: node["TableName"]?.text ?? "the table")
+        let own = node.makeMapping(entries: entries)
+        var table = self.convertProperties(own, of: node["TableName"]?.text ?? "the table")
         for member in ["BillingMode", "TableClass"] where table[member] == nil {
-            table[member] = self.json(node[member + "Summary"]?[member], as: .text, of: member)
+            table[member] = self.convertToJSON(node[member + "Summary"]?[member], as: .text, of: member)
         }
         if let expiry = response[ttl], expiry["TimeToLiveStatus"]?.text?.hasPrefix("DISABL") != true,
-            let attribute = self.json(expiry["AttributeName"], as: .text, of: "AttributeName")
+            let attribute = self.convertToJSON(expiry["AttributeName"], as: .text, of: "AttributeName")
         {
             table["TimeToLiveSpecification"] = ["AttributeName": attribute]
         }
         if let encryption = node["SSEDescription"], encryption["SSEType"]?.text == "KMS" {
             var settings: JSONValue = ["Enabled": true]
-            settings["KMSMasterKeyId"] = self.json(
+            settings["KMSMasterKeyId"] = self.convertToJSON(
                 encryption["KMSMasterKeyArn"],
                 as: .text,
                 of: "KMSMasterKeyArn"
@@ -39,13 +39,13 @@ extension TableFileReader {
             table["SSESpecification"] = settings
         }
         // DynamoDB Local has the region `ddblocal`.
-        if let arn = node["TableArn"], let home = TableBuilder.region(ofARN: arn.text),
+        if let arn = node["TableArn"], let home = TablePlanBuilder.region(ofARN: arn.text),
             home != "ddblocal"
         {
             self.regionPositions[home] = arn.position
             self.addHomeRegion(home, in: &table)
         }
-        self.add(table, at: node)
+        self.addTable(table, at: node)
     }
 
     private static func noTableReason(_ response: YAMLNode) -> String {
@@ -55,7 +55,7 @@ extension TableFileReader {
                 + "--table-name NAME\" for each table, concatenated"
         }
         let typo = response.entries.prefix(100).first {
-            Suggestion.nearest(to: $0.key, among: ["Resources"]) != nil
+            SpellingSuggestion.nearest(to: $0.key, among: ["Resources"]) != nil
         }
         return "this describes no table: it has no TableName and KeySchema"
             + (typo.map { "; did you mean 'Resources' for \(self.quoted($0.key))?" } ?? "")

@@ -20,20 +20,20 @@ extension TableFileReader {
     ]
 
     /// Evaluates a node; returns nil if it is absent, or after reporting why it is unknown.
-    mutating func value(_ node: YAMLNode?) -> YAMLNode? {
+    mutating func evaluateNode(_ node: YAMLNode?) -> YAMLNode? {
         guard let node else { return nil }
-        do { return try self.functions.value(node) } catch {
+        do { return try self.functions.evaluateNode(node) } catch {
             self.rejectValue(error.position, error.message)
             return nil
         }
     }
 
     /// Converts a value; returns nil if it is absent, or after reporting why it is invalid.
-    mutating func json(_ node: YAMLNode?, as form: TemplateMemberType, of name: String) -> JSONValue? {
+    mutating func convertToJSON(_ node: YAMLNode?, as form: TemplateMemberType, of name: String) -> JSONValue? {
         if case .optional(let form) = form {
-            return self.readOptional(name) { $0.json(node, as: form, of: name) }
+            return self.readOptional(name) { $0.convertToJSON(node, as: form, of: name) }
         }
-        guard let node = self.value(node) else { return nil }
+        guard let node = self.evaluateNode(node) else { return nil }
         self.depth += 1
         defer { self.depth -= 1 }
         guard self.depth <= Self.depthMax else {
@@ -41,19 +41,19 @@ extension TableFileReader {
             return nil
         }
         switch (form, node.content) {
-        case (_, .scalar(let text)): return self.scalar(text, node, as: form, of: name)
+        case (_, .scalar(let text)): return self.convertScalar(text, node, as: form, of: name)
         case (.document, .sequence(let items)):
-            return .array(items.compactMap { self.json($0, as: .document, of: name) })
+            return .array(items.compactMap { self.convertToJSON($0, as: .document, of: name) })
         case (_, .sequence(let items)) where items.count > Self.elementsMax:
             self.rejectValue(node.position, "\(name) has more than \(Self.elementsMax) elements")
             return nil
         case (.list(let form), .sequence(let items)):
-            return .array(items.compactMap { self.json($0, as: form, of: name) })
-        case (.tags, .sequence): return self.json(node, as: .list(.tag), of: name)
-        case (.tags, .mapping): return self.json(node.tagList, as: .list(.tag), of: name)
-        case (.members(let forms), .mapping): return self.object(node, of: name, forms)
-        case (.map(let form), .mapping): return self.object(node, of: name, [:], otherwise: form)
-        case (.document, .mapping): return self.object(node, of: name, [:], otherwise: form)
+            return .array(items.compactMap { self.convertToJSON($0, as: form, of: name) })
+        case (.tags, .sequence): return self.convertToJSON(node, as: .list(.tag), of: name)
+        case (.tags, .mapping): return self.convertToJSON(node.tagList, as: .list(.tag), of: name)
+        case (.members(let forms), .mapping): return self.convertMapping(node, of: name, forms)
+        case (.map(let form), .mapping): return self.convertMapping(node, of: name, [:], otherwise: form)
+        case (.document, .mapping): return self.convertMapping(node, of: name, [:], otherwise: form)
         default:
             let kind = if case .mapping = node.content { "a mapping" } else { "a list" }
             self.rejectValue(node.position, "\(name) is \(kind); it must be \(form.name)")
@@ -61,7 +61,7 @@ extension TableFileReader {
         }
     }
 
-    private mutating func scalar(
+    private mutating func convertScalar(
         _ text: String,
         _ node: YAMLNode,
         as form: TemplateMemberType,
@@ -82,7 +82,7 @@ extension TableFileReader {
             if ["false", "no", "off"].contains(text.lowercased()) { return false }
         case .choice(let words):
             if words.contains(text) { return .string(text) }
-            clause = Suggestion.suffix(for: text, among: words, otherwise: "")
+            clause = SpellingSuggestion.didYouMeanSuffix(for: text, among: words, otherwise: "")
         default: break
         }
         self.rejectValue(
@@ -93,7 +93,7 @@ extension TableFileReader {
     }
 
     /// Converts a mapping; an empty list or mapping is absent, except in a document.
-    private mutating func object(
+    private mutating func convertMapping(
         _ node: YAMLNode,
         of name: String,
         _ forms: [String: TemplateMemberType],
@@ -103,17 +103,17 @@ extension TableFileReader {
         for entry in node.entries where !self.isFull {
             if let first = lines.updateValue(entry.line, forKey: entry.key) {
                 let key = Self.quoted(entry.key)
-                self.report(
-                    entry.keyNode,
+                self.reportError(
+                    at: entry.keyNode,
                     "duplicate key \(key) in \(name), first on line \(first)"
                 )
             } else if let form = forms[entry.key] {
-                guard let value = self.json(entry.value, as: form, of: entry.key),
+                guard let value = self.convertToJSON(entry.value, as: form, of: entry.key),
                     value != [], value != [:]
                 else { continue }
                 members.append(JSONValue.Member(entry.key, value))
             } else if let otherwise {
-                guard let value = self.json(entry.value, as: otherwise, of: name) else { continue }
+                guard let value = self.convertToJSON(entry.value, as: otherwise, of: name) else { continue }
                 members.append(JSONValue.Member(entry.key, value))
             } else if !Self.derived.contains(entry.key), !entry.value.isNull {
                 if !self.reportTypo(entry, in: name, among: forms.keys.sorted()) {
@@ -126,19 +126,19 @@ extension TableFileReader {
 
     /// Reports a key that resembles a known one; returns false if it resembles none.
     mutating func reportTypo(_ entry: YAMLEntry, in name: String, among known: [String]) -> Bool {
-        guard let meant = Suggestion.nearest(to: entry.key, among: known) else { return false }
+        guard let meant = SpellingSuggestion.nearest(to: entry.key, among: known) else { return false }
         let key = Self.quoted(entry.key)
-        self.report(entry.keyNode, "unknown key \(key) in \(name); did you mean '\(meant)'?")
+        self.reportError(at: entry.keyNode, "unknown key \(key) in \(name); did you mean '\(meant)'?")
         return true
     }
 
     /// Reads a nonessential setting, downgrading any error in it to a note.
     mutating func readOptional<Value>(_ name: String, _ read: (inout Self) -> Value?) -> Value? {
-        let outer = self.tolerated
-        self.tolerated = []
-        defer { self.tolerated = outer }
+        let outer = self.optionalValueErrors
+        self.optionalValueErrors = []
+        defer { self.optionalValueErrors = outer }
         let value = read(&self)
-        guard let cause = self.tolerated?.first else { return value }
+        guard let cause = self.optionalValueErrors?.first else { return value }
         self.recordIgnored(name)
         self.addNote("ignored \(name): \(cause)")
         return nil

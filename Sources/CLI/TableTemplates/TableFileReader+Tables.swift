@@ -8,8 +8,8 @@ extension TableFileReader {
     private static let tablesMax = 2_500
 
     /// Converts the properties of one table.
-    mutating func properties(_ node: YAMLNode?, of name: String) -> JSONValue {
-        self.json(node, as: .members(TemplateMemberType.table), of: name) ?? [:]
+    mutating func convertProperties(_ node: YAMLNode?, of name: String) -> JSONValue {
+        self.convertToJSON(node, as: .members(TemplateMemberType.table), of: name) ?? [:]
     }
 
     /// Names a table from `--parameter ID=NAME`, or by its ID if it has no name.
@@ -22,14 +22,14 @@ extension TableFileReader {
 
     /// Adds the table's own region to its replicas; the table's settings apply there.
     func addHomeRegion(_ home: String, in table: inout JSONValue) {
-        let replicas = table.list("Replicas")
+        let replicas = table.arrayMember("Replicas")
         guard !replicas.contains(where: { $0.region == home }) else { return }
         table["Replicas"] = .array([["Region": .string(home)]] + replicas)
     }
 
     /// Returns a region for a table that lists only its other replicas, and notes the assumption.
-    mutating func assumeHome(of table: JSONValue) -> String {
-        let (known, taken) = (self.settings.regions, table.list("Replicas").map(\.region))
+    mutating func assumeHomeRegion(of table: JSONValue) -> String {
+        let (known, taken) = (self.settings.regions, table.arrayMember("Replicas").map(\.region))
         let home = known.first { !taken.contains($0) } ?? known[0]
         if self.settings.chosen == nil {
             self.addNote("assuming the region \(home)" + self.overrideHint("AWS::Region", "REGION"))
@@ -38,12 +38,12 @@ extension TableFileReader {
     }
 
     /// Adds a table of type ``TemplateMemberType/table``; one without replicas is in every region.
-    mutating func add(_ table: JSONValue, at node: YAMLNode) {
+    mutating func addTable(_ table: JSONValue, at node: YAMLNode) {
         defer { (self.ignoredMembers, self.isValid) = ([], true) }
         let name = table["TableName"]?.string ?? "?"
-        let regions = self.regions(of: table, name, at: node)
+        let regions = self.resolveRegions(of: table, name, at: node)
         guard self.isValid else { return }
-        var builder = TableBuilder(table, name: name, regions: regions)
+        var builder = TablePlanBuilder(table, name: name, regions: regions)
         var description = builder.build()
         for note in builder.notes { self.addNote(note) }
         for member in builder.ignored { self.recordIgnored(member) }
@@ -53,13 +53,13 @@ extension TableFileReader {
         do throws(ServiceError) {
             _ = try OperationDecoder.decode(.createTable, body: 0..<bytes.count, in: bytes)
         } catch {
-            self.report(node, "\(name): \(error.message)")
+            self.reportError(at: node, "\(name): \(error.message)")
         }
         if self.tables.count == Self.tablesMax {
-            return self.report(node, "more than \(Self.tablesMax) tables, the limit of a region")
+            return self.reportError(at: node, "more than \(Self.tablesMax) tables, the limit of a region")
         }
         if self.tables.contains(where: { $0.name == name }) {
-            self.report(node, "duplicate table \(name)")
+            self.reportError(at: node, "duplicate table \(name)")
         }
         self.tables.append(description)
     }
@@ -70,7 +70,7 @@ extension TableFileReader {
         into table: inout TableCreationPlan,
         at node: YAMLNode
     ) {
-        let witnesses = source.list("GlobalTableWitnesses").compactMap(\.region)
+        let witnesses = source.arrayMember("GlobalTableWitnesses").compactMap(\.region)
         guard source["MultiRegionConsistency"] == "STRONG" else {
             if !witnesses.isEmpty { table.ignoredMembers.append("GlobalTableWitnesses") }
             return
@@ -88,12 +88,12 @@ extension TableFileReader {
     }
 
     /// Returns the table's regions, in the cluster's order.
-    private mutating func regions(of table: JSONValue, _ name: String, at node: YAMLNode)
+    private mutating func resolveRegions(of table: JSONValue, _ name: String, at node: YAMLNode)
         -> [String]
     {
         if let chosen = self.settings.chosen { return chosen }
         let known = self.settings.regions
-        let named = table.list("Replicas").map { replica in
+        let named = table.arrayMember("Replicas").map { replica in
             guard let region = replica.region, !known.contains(region),
                 let fallback = self.settings.fallbackRegion
             else { return replica.region }
@@ -103,11 +103,11 @@ extension TableFileReader {
             return fallback
         }
         if self.isValid, named.contains(nil) {
-            self.report(node, "\(name): a replica has no Region")
+            self.reportError(at: node, "\(name): a replica has no Region")
         }
         for case let region? in named where !known.contains(region) && !self.isFull {
-            self.report(
-                self.regionPositions[region] ?? node.position,
+            self.reportError(
+                at: self.regionPositions[region] ?? node.position,
                 "\(name) is in \(Self.quoted(region)), which the cluster lacks; it has "
                     + known.joined(separator: ", ")
             )

@@ -13,15 +13,15 @@ extension TableFileReader {
     }
 
     /// Declares the definitions of a stack's templates, and returns its resources.
-    mutating func declare(_ templates: [YAMLNode], _ stack: TemplateStack) -> [YAMLEntry] {
-        self.functions.known["AWS::Region"] = stack.region ?? self.settings.regions[0]
-        self.functions.known["AWS::StackName"] = stack.name
+    mutating func registerTemplates(_ templates: [YAMLNode], _ stack: CloudFormationStack) -> [YAMLEntry] {
+        self.functions.pseudoParameters["AWS::Region"] = stack.region ?? self.settings.regions[0]
+        self.functions.pseudoParameters["AWS::StackName"] = stack.name
         var resources: [YAMLEntry] = []
         for template in templates {
             for section in ["Parameters", "Mappings", "Conditions", "Resources"] {
                 if let second = template.entries.filter({ $0.key == section }).dropFirst().first {
-                    self.report(
-                        second.keyNode,
+                    self.reportError(
+                        at: second.keyNode,
                         "duplicate key '\(section)'; merge the two sections"
                     )
                 }
@@ -32,7 +32,7 @@ extension TableFileReader {
                         entries[index].value = self.expandSection(entry.value, entry.key) ?? entry.value
                     }
                 }
-                self.functions.declare(entries, as: section)
+                self.functions.registerDefinitions(entries, as: section)
                 if section == "Resources" { resources += entries }
             }
         }
@@ -43,11 +43,11 @@ extension TableFileReader {
     mutating func expandSection(_ node: YAMLNode?, _ name: String) -> YAMLNode? {
         guard node?.text != nil else { return node }
         defer { self.ignoredMembers = [] }
-        return self.readOptional(name) { $0.value(node) }
+        return self.readOptional(name) { $0.evaluateNode(node) }
     }
 
-    mutating func readTemplates(_ templates: [YAMLNode], _ stack: TemplateStack) {
-        let resources = self.declare(templates, stack)
+    mutating func readTemplates(_ templates: [YAMLNode], _ stack: CloudFormationStack) {
+        let resources = self.registerTemplates(templates, stack)
         let replicas = Dictionary(
             grouping: resources.filter { $0.value["Type"]?.text == "Custom::DynamoDBReplica" }
         ) { $0.value["Properties"]?["TableName"]?["Ref"]?.text ?? "" }
@@ -55,8 +55,8 @@ extension TableFileReader {
         for resource in resources where !self.isFull {
             if !Self.isTable(resource.value) {
                 self.reportSkipped(resource)
-            } else if self.isCreated(resource) {
-                self.readTable(resource, replicas[resource.key] ?? [], globals, stack)
+            } else if self.isConditionMet(resource) {
+                self.readTable(resource, replicas: replicas[resource.key] ?? [], globals: globals, stack: stack)
             }
         }
         let assumptions = [
@@ -64,10 +64,10 @@ extension TableFileReader {
             ("AWS::Region", "region", "REGION", stack.region == nil && self.settings.chosen == nil),
         ]
         for (key, noun, placeholder, isAssumed) in assumptions where isAssumed {
-            guard self.functions.used.contains(key), self.functions.given[key] == nil,
-                let value = self.functions.known[key]
+            guard self.functions.used.contains(key), self.functions.overrides[key] == nil,
+                let value = self.functions.pseudoParameters[key]
             else { continue }
-            // `assumeHome` may have noted the region already.
+            // `assumeHomeRegion` may have noted the region already.
             guard !self.notes.contains(where: { $0.hasPrefix("assuming the \(noun)") }) else {
                 continue
             }
@@ -96,26 +96,26 @@ extension TableFileReader {
             guard properties?["ServiceNamespace"]?.text == "dynamodb" else { return }
             self.addNote("skipped the auto scaling in \(type) resources")
         } else if properties?["KeySchema"] != nil || properties?["PrimaryKey"] != nil,
-            let meant = Suggestion.nearest(to: type, among: Self.tableTypes)
+            let meant = SpellingSuggestion.nearest(to: type, among: Self.tableTypes)
         {
-            self.report(
-                resource.value,
+            self.reportError(
+                at: resource.value,
                 "unknown type \(Self.quoted(type)); did you mean '\(meant)'?"
             )
         }
     }
 
     /// Whether a resource has no condition, or its condition is true.
-    mutating func isCreated(_ resource: YAMLEntry) -> Bool {
-        guard let condition = resource.value.member("Condition") else { return true }
-        do throws(TemplateFunctions.Failure) {
-            let name = try self.functions.text(condition)
+    mutating func isConditionMet(_ resource: YAMLEntry) -> Bool {
+        guard let condition = resource.value.nonEmptyMember("Condition") else { return true }
+        do throws(TemplateEvaluator.EvaluationError) {
+            let name = try self.functions.evaluateString(condition)
             if try self.functions.evaluateCondition(name, at: condition) { return true }
             if Self.isTable(resource.value) {
                 self.addNote("skipped \(resource.key): condition \(name) is false")
             }
         } catch {
-            self.report(error.position, error.message)
+            self.reportError(at: error.position, error.message)
         }
         return false
     }
@@ -123,27 +123,27 @@ extension TableFileReader {
     /// Reads a table; `replicas` are the resources that the CDK's `replicationRegions` adds.
     private mutating func readTable(
         _ resource: YAMLEntry,
-        _ replicas: [YAMLEntry],
-        _ globals: [YAMLEntry],
-        _ stack: TemplateStack
+        replicas: [YAMLEntry],
+        globals: [YAMLEntry],
+        stack: CloudFormationStack
     ) {
         let (id, type) = (resource.key, resource.value["Type"]?.text)
         let attributes = ["Type", "Properties", "Condition"]
         for entry in resource.value.entries where !attributes.contains(entry.key) && !self.isFull {
             if TemplateMemberType.table[entry.key] != nil {
-                self.report(entry.keyNode, "\(entry.key) of \(id) belongs under Properties")
+                self.reportError(at: entry.keyNode, "\(entry.key) of \(id) belongs under Properties")
             } else {
                 _ = self.reportTypo(entry, in: id, among: attributes)
             }
         }
         var table =
             type == Self.simpleTable
-            ? self.simpleTable(resource, globals)
-            : self.properties(resource.value["Properties"], of: id)
+            ? self.convertSimpleTable(resource, globals)
+            : self.convertProperties(resource.value["Properties"], of: id)
         self.assignName(&table, id: id)
         var added: [JSONValue] = []
-        for replica in replicas where self.isCreated(replica) {
-            let region = self.json(
+        for replica in replicas where self.isConditionMet(replica) {
+            let region = self.convertToJSON(
                 replica.value["Properties"]?["Region"],
                 as: .region,
                 of: "Region"
@@ -152,26 +152,26 @@ extension TableFileReader {
         }
         if !added.isEmpty { table["Replicas"] = .array(Array(added.prefix(256))) }
         if type != Self.globalTable, !added.isEmpty || stack.confinesTables {
-            let given = self.functions.given["AWS::Region"]
+            let given = self.functions.overrides["AWS::Region"]
             if given != nil { self.functions.used.insert("AWS::Region") }
             let home = given ?? stack.region
-            if let home = home ?? (added.isEmpty ? nil : self.assumeHome(of: table)) {
+            if let home = home ?? (added.isEmpty ? nil : self.assumeHomeRegion(of: table)) {
                 self.addHomeRegion(home, in: &table)
             }
         }
-        self.add(table, at: resource.value)
+        self.addTable(table, at: resource.value)
     }
 
     /// Converts SAM's table, whose only key defaults to a string named `id`.
-    private mutating func simpleTable(_ resource: YAMLEntry, _ globals: [YAMLEntry]) -> JSONValue {
-        let node = self.value(resource.value["Properties"]) ?? resource.value.with(entries: [])
+    private mutating func convertSimpleTable(_ resource: YAMLEntry, _ globals: [YAMLEntry]) -> JSONValue {
+        let node = self.evaluateNode(resource.value["Properties"]) ?? resource.value.makeMapping(entries: [])
         let inherited = globals.filter { $0.key == "SSESpecification" && node[$0.key] == nil }
         var forms = TemplateMemberType.table
         forms["PrimaryKey"] = .members([
             "Name": .text, "Type": .choice(["String", "Number", "Binary", "S", "N", "B"]),
         ])
-        let all = inherited.isEmpty ? node : node.with(entries: node.entries + inherited)
-        var table = self.json(all, as: .members(forms), of: resource.key) ?? [:]
+        let all = inherited.isEmpty ? node : node.makeMapping(entries: node.entries + inherited)
+        var table = self.convertToJSON(all, as: .members(forms), of: resource.key) ?? [:]
         let name = table["PrimaryKey"]?["Name"] ?? "id"
         let type = String(table["PrimaryKey"]?["Type"]?.string?.prefix(1) ?? "S")
         table["KeySchema"] = [["AttributeName": name, "KeyType": "HASH"]]

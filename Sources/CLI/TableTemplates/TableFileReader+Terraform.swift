@@ -5,7 +5,7 @@ import YAML
 extension TableFileReader {
     mutating func readTerraform(_ root: YAMLNode) {
         let provider = Self.providerRegion(root)
-        for (address, type, values) in Self.resources(root) where !self.isFull {
+        for (address, type, values) in Self.terraformResources(root) where !self.isFull {
             guard type == "aws_dynamodb_table" else {
                 let isScaling = values["service_namespace"]?.text == "dynamodb"
                 if type.hasPrefix("aws_dynamodb_") || isScaling {
@@ -13,44 +13,44 @@ extension TableFileReader {
                 }
                 continue
             }
-            var table = self.properties(Self.table(values), of: address)
-            if table["TableName"] == nil, self.functions.given[address] == nil {
-                self.report(
-                    values,
+            var table = self.convertProperties(Self.convertTerraformTable(values), of: address)
+            if table["TableName"] == nil, self.functions.overrides[address] == nil {
+                self.reportError(
+                    at: values,
                     "the name of \(address) is known only after apply; "
                         + self.functions.missingValueHint(address)
                 )
             }
             self.assignName(&table, id: address)
             for block in ["import_table", "restore_source_name", "restore_source_table_arn"]
-            where values.member(block)?.text != nil || values.block(block) != nil {
+            where values.nonEmptyMember(block)?.text != nil || values.terraformBlock(named: block) != nil {
                 self.recordIgnored(block)
             }
             let own =
-                values.member("region")?.text ?? TableBuilder.region(ofARN: values["arn"]?.text)
+                values.nonEmptyMember("region")?.text ?? TablePlanBuilder.region(ofARN: values["arn"]?.text)
             let home = self.functions.lookUpOverride("AWS::Region") ?? own ?? provider
-            if let home = home ?? (table["Replicas"] == nil ? nil : self.assumeHome(of: table)) {
+            if let home = home ?? (table["Replicas"] == nil ? nil : self.assumeHomeRegion(of: table)) {
                 self.addHomeRegion(home, in: &table)
             }
-            Self.withholdTags(from: &table, values)
-            self.add(table, at: values)
+            Self.limitTagPropagation(in: &table, values: values)
+            self.addTable(table, at: values)
         }
     }
 
     /// Gives the table's tags only to the replicas with `propagate_tags`.
-    private static func withholdTags(from table: inout JSONValue, _ values: YAMLNode) {
+    private static func limitTagPropagation(in table: inout JSONValue, values: YAMLNode) {
         let untagged = (values["replica"]?.elements ?? [])
             .filter { $0["propagate_tags"]?.text != "true" }.map { $0["region_name"]?.text }
         guard !untagged.isEmpty else { return }
         table["Replicas"] = .array(
-            table.list("Replicas").map {
-                untagged.contains($0.region) ? $0.adding(["Tags": []]) : $0
+            table.arrayMember("Replicas").map {
+                untagged.contains($0.region) ? $0.addingMembers(["Tags": []]) : $0
             }
         )
     }
 
     /// Returns the managed resources of all modules.
-    private static func resources(_ root: YAMLNode) -> [(String, type: String, values: YAMLNode)] {
+    private static func terraformResources(_ root: YAMLNode) -> [(String, type: String, values: YAMLNode)] {
         var found: [(String, type: String, values: YAMLNode)] = []
         var modules = [(root["planned_values"] ?? root["values"])?["root_module"] ?? root]
         while let module = modules.popLast() {
@@ -87,88 +87,88 @@ extension TableFileReader {
     }
 
     /// Renames Terraform's attributes to CloudFormation's properties.
-    private static func table(_ node: YAMLNode) -> YAMLNode {
-        func list(_ name: String, _ convert: (YAMLNode) -> YAMLNode) -> YAMLNode {
-            node.with((node[name]?.elements ?? []).map(convert))
+    private static func convertTerraformTable(_ node: YAMLNode) -> YAMLNode {
+        func convertList(_ name: String, _ convert: (YAMLNode) -> YAMLNode) -> YAMLNode {
+            node.makeSequence((node[name]?.elements ?? []).map(convert))
         }
-        let modes = node["replica"]?.elements.compactMap { $0.member("consistency_mode") }
+        let modes = node["replica"]?.elements.compactMap { $0.nonEmptyMember("consistency_mode") }
         // A state records the current warm throughput, whether or not it was configured.
-        let isState = node.member("arn") != nil
-        let tags = node.member("tags_all") ?? node.member("tags")
-        let own = node.with(members: [
-            "TableName": node.member("name"), "BillingMode": node.member("billing_mode"),
-            "AttributeDefinitions": list("attribute") {
-                $0.renamed(["AttributeName": "name", "AttributeType": "type"])
+        let isState = node.nonEmptyMember("arn") != nil
+        let tags = node.nonEmptyMember("tags_all") ?? node.nonEmptyMember("tags")
+        let own = node.makeMapping(members: [
+            "TableName": node.nonEmptyMember("name"), "BillingMode": node.nonEmptyMember("billing_mode"),
+            "AttributeDefinitions": convertList("attribute") {
+                $0.renamingMembers(["AttributeName": "name", "AttributeType": "type"])
             },
-            "LocalSecondaryIndexes": list("local_secondary_index") {
-                self.index($0, hashKey: node.member("hash_key"))
+            "LocalSecondaryIndexes": convertList("local_secondary_index") {
+                self.convertTerraformIndex($0, hashKey: node.nonEmptyMember("hash_key"))
             },
-            "GlobalSecondaryIndexes": list("global_secondary_index") {
-                $0.with(entries: self.index($0).entries + self.capacity($0, isState).entries)
+            "GlobalSecondaryIndexes": convertList("global_secondary_index") {
+                $0.makeMapping(entries: self.convertTerraformIndex($0).entries + self.convertTerraformCapacity($0, isState: isState).entries)
             },
-            "KeySchema": self.keys(node, hashKey: nil),
+            "KeySchema": self.convertTerraformKeys(node, hashKey: nil),
             "StreamSpecification": node["stream_enabled"]?.text == "true"
-                ? node.renamed(["StreamViewType": "stream_view_type"]) : nil,
-            "TimeToLiveSpecification": node.block("ttl")?
-                .renamed(["Enabled": "enabled", "AttributeName": "attribute_name"]),
-            "PointInTimeRecoverySpecification": node.block("point_in_time_recovery")?.renamed([
+                ? node.renamingMembers(["StreamViewType": "stream_view_type"]) : nil,
+            "TimeToLiveSpecification": node.terraformBlock(named: "ttl")?
+                .renamingMembers(["Enabled": "enabled", "AttributeName": "attribute_name"]),
+            "PointInTimeRecoverySpecification": node.terraformBlock(named: "point_in_time_recovery")?.renamingMembers([
                 "PointInTimeRecoveryEnabled": "enabled",
                 "RecoveryPeriodInDays": "recovery_period_in_days",
             ]),
-            "SSESpecification": node.block("server_side_encryption")?
-                .renamed(["Enabled": "enabled", "KMSMasterKeyId": "kms_key_arn"]),
-            "TableClass": node.member("table_class"), "Tags": tags?.tagList,
-            "DeletionProtectionEnabled": node.member("deletion_protection_enabled"),
-            "Replicas": list("replica", self.replica), "MultiRegionConsistency": modes?.first,
-            "GlobalTableWitnesses": list("global_table_witness") {
-                $0.renamed(["Region": "region_name"])
+            "SSESpecification": node.terraformBlock(named: "server_side_encryption")?
+                .renamingMembers(["Enabled": "enabled", "KMSMasterKeyId": "kms_key_arn"]),
+            "TableClass": node.nonEmptyMember("table_class"), "Tags": tags?.tagList,
+            "DeletionProtectionEnabled": node.nonEmptyMember("deletion_protection_enabled"),
+            "Replicas": convertList("replica", self.convertTerraformReplica), "MultiRegionConsistency": modes?.first,
+            "GlobalTableWitnesses": convertList("global_table_witness") {
+                $0.renamingMembers(["Region": "region_name"])
             },
         ])
-        return node.with(entries: own.entries + self.capacity(node, isState).entries)
+        return node.makeMapping(entries: own.entries + self.convertTerraformCapacity(node, isState: isState).entries)
     }
 
     /// Converts a replica, which inherits neither PITR nor deletion protection.
-    private static func replica(_ node: YAMLNode) -> YAMLNode {
-        let off = node.with("false")
-        return node.with(members: [
-            "Region": node.member("region_name"), "KMSMasterKeyId": node.member("kms_key_arn"),
-            "DeletionProtectionEnabled": node.member("deletion_protection_enabled") ?? off,
-            "PointInTimeRecoverySpecification": node.with(members: [
-                "PointInTimeRecoveryEnabled": node.member("point_in_time_recovery") ?? off
+    private static func convertTerraformReplica(_ node: YAMLNode) -> YAMLNode {
+        let off = node.makeScalar("false")
+        return node.makeMapping(members: [
+            "Region": node.nonEmptyMember("region_name"), "KMSMasterKeyId": node.nonEmptyMember("kms_key_arn"),
+            "DeletionProtectionEnabled": node.nonEmptyMember("deletion_protection_enabled") ?? off,
+            "PointInTimeRecoverySpecification": node.makeMapping(members: [
+                "PointInTimeRecoveryEnabled": node.nonEmptyMember("point_in_time_recovery") ?? off
             ]),
         ])
     }
 
-    private static func keys(_ node: YAMLNode, hashKey: YAMLNode?) -> YAMLNode {
+    private static func convertTerraformKeys(_ node: YAMLNode, hashKey: YAMLNode?) -> YAMLNode {
         if let schema = node["key_schema"]?.elements, !schema.isEmpty {
-            return node.with(
+            return node.makeSequence(
                 schema.map {
-                    $0.renamed(["AttributeName": "attribute_name", "KeyType": "key_type"])
+                    $0.renamingMembers(["AttributeName": "attribute_name", "KeyType": "key_type"])
                 }
             )
         }
-        return node.keySchema(hashKey ?? node.member("hash_key"), node.member("range_key"))
+        return node.makeKeySchema(hash: hashKey ?? node.nonEmptyMember("hash_key"), range: node.nonEmptyMember("range_key"))
     }
 
-    private static func index(_ node: YAMLNode, hashKey: YAMLNode? = nil) -> YAMLNode {
-        node.with(members: [
-            "IndexName": node.member("name"), "KeySchema": self.keys(node, hashKey: hashKey),
-            "Projection": node.renamed([
+    private static func convertTerraformIndex(_ node: YAMLNode, hashKey: YAMLNode? = nil) -> YAMLNode {
+        node.makeMapping(members: [
+            "IndexName": node.nonEmptyMember("name"), "KeySchema": self.convertTerraformKeys(node, hashKey: hashKey),
+            "Projection": node.renamingMembers([
                 "ProjectionType": "projection_type", "NonKeyAttributes": "non_key_attributes",
             ]),
         ])
     }
 
-    private static func capacity(_ node: YAMLNode, _ isState: Bool) -> YAMLNode {
-        node.with(members: [
-            "ProvisionedThroughput": node.renamed([
+    private static func convertTerraformCapacity(_ node: YAMLNode, isState: Bool) -> YAMLNode {
+        node.makeMapping(members: [
+            "ProvisionedThroughput": node.renamingMembers([
                 "ReadCapacityUnits": "read_capacity", "WriteCapacityUnits": "write_capacity",
             ]),
-            "OnDemandThroughput": node.block("on_demand_throughput")?.renamed([
+            "OnDemandThroughput": node.terraformBlock(named: "on_demand_throughput")?.renamingMembers([
                 "MaxReadRequestUnits": "max_read_request_units",
                 "MaxWriteRequestUnits": "max_write_request_units",
             ]),
-            "WarmThroughput": (isState ? nil : node.block("warm_throughput"))?.renamed([
+            "WarmThroughput": (isState ? nil : node.terraformBlock(named: "warm_throughput"))?.renamingMembers([
                 "ReadUnitsPerSecond": "read_units_per_second",
                 "WriteUnitsPerSecond": "write_units_per_second",
             ]),
@@ -178,13 +178,13 @@ extension TableFileReader {
 
 extension YAMLNode {
     /// Returns a nested block, which Terraform writes as a list of at most one.
-    fileprivate func block(_ name: String) -> YAMLNode? { self[name]?.elements.first }
+    fileprivate func terraformBlock(named name: String) -> YAMLNode? { self[name]?.elements.first }
 
     /// Returns attributes under new names; Terraform writes an unset amount as 0.
-    fileprivate func renamed(_ names: KeyValuePairs<String, String>) -> YAMLNode {
-        self.with(
+    fileprivate func renamingMembers(_ names: KeyValuePairs<String, String>) -> YAMLNode {
+        self.makeMapping(
             entries: names.compactMap { new, old in
-                guard let value = self.member(old), value.text != "0" || old.hasSuffix("name")
+                guard let value = self.nonEmptyMember(old), value.text != "0" || old.hasSuffix("name")
                 else {
                     return nil
                 }
@@ -194,11 +194,11 @@ extension YAMLNode {
     }
 
     /// Returns the `KeySchema` for the names of a partition key and a sort key.
-    func keySchema(_ hash: YAMLNode?, _ range: YAMLNode?) -> YAMLNode {
-        self.with(
+    func makeKeySchema(hash: YAMLNode?, range: YAMLNode?) -> YAMLNode {
+        self.makeSequence(
             [(hash, "HASH"), (range, "RANGE")].compactMap { (name: YAMLNode?, type: String) in
                 guard let name else { return nil }
-                return name.with(members: ["AttributeName": name, "KeyType": self.with(type)])
+                return name.makeMapping(members: ["AttributeName": name, "KeyType": self.makeScalar(type)])
             }
         )
     }

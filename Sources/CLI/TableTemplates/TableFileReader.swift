@@ -7,11 +7,11 @@ import YAML
 /// Turns one file into tables, and collects every error on the way.
 ///
 /// The reader of each format converts a table to ``TemplateMemberType/table`` and passes it to
-/// `add`.
+/// `addTable`.
 struct TableFileReader {
     let path: String
-    let settings: TableFile.Settings
-    var functions: TemplateFunctions
+    let settings: TableDefinitionFile.Settings
+    var functions: TemplateEvaluator
     var tables: [TableCreationPlan] = []
     private(set) var errors: [InputError] = []
     private(set) var notes: [String] = []
@@ -29,24 +29,24 @@ struct TableFileReader {
     /// Whether the current table has had no error.
     var isValid = true
     /// The errors inside an optional value, or nil outside of one.
-    var tolerated: [String]?
+    var optionalValueErrors: [String]?
     /// The nesting depth of the value that is being converted.
     var depth = 0
 
     private static let errorsMax = 20
     private static let notesMax = 100
 
-    init(path: String, settings: TableFile.Settings) {
+    init(path: String, settings: TableDefinitionFile.Settings) {
         self.path = path
         self.settings = settings
-        self.functions = TemplateFunctions(
-            given: settings.parameters,
+        self.functions = TemplateEvaluator(
+            overrides: settings.parameters,
             hasOptions: settings.hasOptions
         )
     }
 
     /// Detects the format and reads the tables.
-    mutating func read(_ root: YAMLNode, stack: TemplateStack) {
+    mutating func readTables(_ root: YAMLNode, stack: CloudFormationStack) {
         if root["Resources"] != nil {
             self.readTemplates([root], stack)
         } else if root["service"] != nil, root["provider"] != nil || root["resources"] != nil {
@@ -64,7 +64,7 @@ struct TableFileReader {
         }
         guard let first = self.nameless.first else { return }
         self.addNote(
-            "no TableName, so named by logical ID: \(TablesView.abbreviatedList(self.nameless))"
+            "no TableName, so named by logical ID: \(TableCreationReport.abbreviatedList(self.nameless))"
                 + self.overrideHint(first, "NAME")
         )
     }
@@ -80,12 +80,12 @@ struct TableFileReader {
     /// Whether reading should stop, because the errors already fill a screen.
     var isFull: Bool { self.errors.count > Self.errorsMax }
 
-    mutating func report(_ node: YAMLNode, _ message: String) {
-        self.report(node.position, message)
+    mutating func reportError(at node: YAMLNode, _ message: String) {
+        self.reportError(at: node.position, message)
     }
 
     /// Records an error, once for each message.
-    mutating func report(_ position: TextPosition, _ message: String) {
+    mutating func reportError(at position: TextPosition, _ message: String) {
         self.isValid = false
         let message = Escape.terminal(message, max: 1_000)
         guard !self.isFull, !self.errors.contains(where: { $0.message == message }) else { return }
@@ -98,8 +98,8 @@ struct TableFileReader {
 
     /// Records an error, unless it concerns an optional value.
     mutating func rejectValue(_ position: TextPosition, _ message: String) {
-        guard let tolerated = self.tolerated else { return self.report(position, message) }
-        if tolerated.isEmpty { self.tolerated = [message] }
+        guard let tolerated = self.optionalValueErrors else { return self.reportError(at: position, message) }
+        if tolerated.isEmpty { self.optionalValueErrors = [message] }
     }
 
     mutating func addNote(_ text: String) {
@@ -117,9 +117,9 @@ struct TableFileReader {
     var failure: ClusterError? {
         guard !self.errors.isEmpty else { return nil }
         let sorted = self.errors.sorted { $0.position?.line ?? .max < $1.position?.line ?? .max }
-        guard !self.missingRegions.isEmpty else { return TableFile.failure(sorted, hint: "") }
+        guard !self.missingRegions.isEmpty else { return TableDefinitionFile.makeError(sorted, hint: "") }
         let all = self.settings.regions + self.missingRegions.map { Escape.terminal($0) }
-        return TableFile.failure(
+        return TableDefinitionFile.makeError(
             sorted,
             hint: "Add the regions to the topology: \"regions: [\(all.joined(separator: ", "))]\" "
                 + "in a file for \"atoll up FILE\", or in an experiment; or create the tables in "

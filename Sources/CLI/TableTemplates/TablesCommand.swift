@@ -23,26 +23,26 @@ public enum TablesCommand {
     )
 
     public static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
-        var cluster = try ClusterDirectory.running(named: command.value("--cluster"))
+        var cluster = try ClusterDirectory.runningCluster(named: command.optionValue("--cluster"))
         if let standstill = cluster.suspendedError { throw standstill }
-        var file = try self.read(command, cluster)
+        var file = try self.readTableFiles(command, cluster)
         if let grown = try self.startRegions(file.replacedRegions, in: cluster) {
-            (cluster, file) = (grown, try self.read(command, grown))
+            (cluster, file) = (grown, try self.readTableFiles(command, grown))
         }
         let (outcomes, notes) = try MainLoop.run { [cluster, file] loop throws(ClusterError) in
             let creator = TableCreator(cluster, on: loop)
             let outcomes = try await creator.createTables(file.tables)
             return (outcomes, creator.notes)
         }
-        let view = TablesView(
+        let view = TableCreationReport(
             tables: Array(zip(file.tables, outcomes)),
             notes: file.notes + notes,
             regionCount: cluster.regions.count
         )
-        if command.has("--json") {
+        if command.hasOption("--json") {
             console.print(view.json)
         } else {
-            console.print(view.text(console.style))
+            console.print(view.render(console.style))
         }
         return ExitCode.success
     }
@@ -55,10 +55,10 @@ public enum TablesCommand {
             var request = HTTPRequestBuilder(method: "GET", target: "/", host: "127.0.0.1")
             let scope = "local/20200101/\(PercentCoding.encoded(name))/dynamodb/aws4_request"
             request.setHeader("Authorization", "AWS4-HMAC-SHA256 Credential=\(scope)")
-            let bytes = request.bytes()
+            let bytes = request.serialize()
             try MainLoop.run { loop in
                 await withCheckedContinuation { continuation in
-                    loop.exchange(bytes, port: cluster.gatewayPort, timeout: 30_000_000_000) { _ in
+                    loop.sendHTTPRequest(bytes, port: cluster.gatewayPort, timeout: 30_000_000_000) { _ in
                         continuation.resume()
                     }
                 }
@@ -68,21 +68,21 @@ public enum TablesCommand {
         return state?.regions.count == cluster.regions.count ? nil : state
     }
 
-    private static func read(
+    private static func readTableFiles(
         _ command: ParsedCommand,
         _ cluster: ClusterState
-    ) throws(ClusterError) -> TableFile {
+    ) throws(ClusterError) -> TableDefinitionFile {
         let regions = cluster.regions.map(\.name)
-        var settings = TableFile.Settings(regions: regions)
+        var settings = TableDefinitionFile.Settings(regions: regions)
         let path = ClusterDirectory(path: cluster.directory).topologyFile
         if let topology = try? Topology.load(nameOrPath: path, defaultName: cluster.name),
             topology.servesAnyRegion
         {
             settings.fallbackRegion = topology.region(topology.defaultRegion).name
         }
-        settings.encoding = try command.encoding()
+        settings.encoding = try command.parseEncoding()
         settings.hasOptions = true
-        settings.chosen = try command.value("--regions").map { (text) throws(ClusterError) in
+        settings.chosen = try command.optionValue("--regions").map { (text) throws(ClusterError) in
             let names = text == "all" ? regions : text.split(separator: ",").map(String.init)
             guard !names.isEmpty, names.allSatisfy(regions.contains) else {
                 throw ClusterError(
@@ -93,7 +93,7 @@ public enum TablesCommand {
             }
             return regions.filter(names.contains)
         }
-        for text in command.values("--parameter") {
+        for text in command.optionValues("--parameter") {
             guard let sign = text.firstIndex(of: "="), sign > text.startIndex else {
                 throw ClusterError(
                     "--parameter \(Escape.terminal(text)) has no value",
@@ -102,28 +102,28 @@ public enum TablesCommand {
             }
             settings.parameters[String(text[..<sign])] = String(text[text.index(after: sign)...])
         }
-        return try TableFile.read(command.positionals, settings)
+        return try TableDefinitionFile.read(command.positionals, settings)
     }
 }
 
 /// The output of `atoll table create`.
-struct TablesView {
+struct TableCreationReport {
     var tables: [(TableCreationPlan, TableCreator.Outcome)]
     var notes: [String]
     /// The number of regions in the cluster.
     var regionCount: Int
 
-    func text(_ style: TextStyle) -> String {
+    func render(_ style: TextStyle) -> String {
         var rows = ReportTable(headings: ["table", "", "regions", "indexes"])
         for (table, outcome) in self.tables {
             let isEverywhere = table.regions.count == self.regionCount && self.regionCount > 3
             rows.addRow([
-                .plain(table.name), Self.cell(outcome),
+                .plain(table.name), Self.outcomeCell(outcome),
                 .plain(
                     isEverywhere
                         ? "all \(self.regionCount)" : table.regions.joined(separator: " ")
                 ),
-                .plain(Self.indexes(of: table).joined(separator: " ")),
+                .plain(Self.indexNames(of: table).joined(separator: " ")),
             ])
         }
         var footer = ReportTable(indent: 2)
@@ -155,7 +155,7 @@ struct TablesView {
         return names.prefix(more.isEmpty ? 4 : 3).joined(separator: ", ") + more
     }
 
-    private static func cell(_ outcome: TableCreator.Outcome) -> TableCell {
+    private static func outcomeCell(_ outcome: TableCreator.Outcome) -> TableCell {
         switch outcome {
         case .created: .good("created")
         case .alreadyExists: .dim("exists")
@@ -171,9 +171,9 @@ struct TablesView {
         }
     }
 
-    private static func indexes(of table: TableCreationPlan) -> [String] {
+    private static func indexNames(of table: TableCreationPlan) -> [String] {
         ["LocalSecondaryIndexes", "GlobalSecondaryIndexes", "VectorIndexes"].flatMap { kind in
-            table.request.list(kind).compactMap { $0["IndexName"]?.string }
+            table.request.arrayMember(kind).compactMap { $0["IndexName"]?.string }
         }
     }
 
@@ -185,7 +185,7 @@ struct TablesView {
                         "name": .string(table.name),
                         "result": .string(Self.jsonName(outcome)),
                         "regions": .array(table.regions.map { .string($0) }),
-                        "indexes": .array(Self.indexes(of: table).map { .string($0) }),
+                        "indexes": .array(Self.indexNames(of: table).map { .string($0) }),
                         "leftOut": .array(table.ignoredMembers.map { .string($0) }),
                     ]
                 }

@@ -14,7 +14,7 @@ enum TemplateDocument {
         if file.bytes.first(where: { $0 > 0x20 }).map("{[".utf8.contains) == true {
             let result = file.bytes.withUnsafeBufferPointer { buffer in
                 var builder = JSONTreeBuilder(buffer)
-                return Result { () throws(JSONError) in try builder.document() }
+                return Result { () throws(JSONError) in try builder.parseDocument() }
             }
             switch result {
             case .success(let root?): return root
@@ -28,7 +28,7 @@ enum TemplateDocument {
         var rules = YAMLRules.template
         (rules.bytesMax, rules.nodesMax) = (self.limit.bytes, self.valuesMax)
         do {
-            return try YAMLParser.document(in: file.bytes, rules)
+            return try YAMLParser.parseDocument(in: file.bytes, rules: rules)
                 ?? YAMLNode(line: 1, content: .mapping([]))
         } catch {
             let first = file.bytes.first { $0 > 0x20 && !"{[".utf8.contains($0) }
@@ -56,17 +56,17 @@ private struct JSONTreeBuilder {
     private var isFull: Bool { self.values > TemplateDocument.valuesMax }
 
     /// Returns nil if the file has too many values.
-    mutating func document() throws(JSONError) -> YAMLNode? {
+    mutating func parseDocument() throws(JSONError) -> YAMLNode? {
         var roots: [YAMLNode] = []
         repeat {
-            roots.append(try self.node())
+            roots.append(try self.parseNode())
             if self.isFull { return nil }
         } while self.bytes[self.reader.offset...].contains { $0 > 0x20 }
-        return roots.count == 1 ? roots[0] : roots[0].with(roots)
+        return roots.count == 1 ? roots[0] : roots[0].makeSequence(roots)
     }
 
     /// Advances `counter` to the next token.
-    private mutating func locate() {
+    private mutating func advanceSourcePosition() {
         while self.counted < self.bytes.count {
             let byte = self.bytes[self.counted]
             if self.counted >= self.reader.offset, byte > 0x20, byte != UInt8(ascii: ",") { break }
@@ -75,18 +75,18 @@ private struct JSONTreeBuilder {
         }
     }
 
-    private mutating func node() throws(JSONError) -> YAMLNode {
+    private mutating func parseNode() throws(JSONError) -> YAMLNode {
         self.values += 1
-        self.locate()
+        self.advanceSourcePosition()
         let (line, column) = (self.counter.line, self.counter.column)
         var node = YAMLNode(line: line, column: column, content: .scalar("null"))
-        switch try self.reader.kind() {
+        switch try self.reader.peekKind() {
         case .array:
             var elements: [YAMLNode] = []
             try self.reader.beginArray()
-            while !self.isFull, try self.reader.nextElement() { elements.append(try self.node()) }
+            while !self.isFull, try self.reader.nextElement() { elements.append(try self.parseNode()) }
             node.content = .sequence(elements)
-        case .object: node.content = .mapping(try self.entries())
+        case .object: node.content = .mapping(try self.parseEntries())
         default:
             let value = try JSONValue(reading: &self.reader)
             node.isNull = value == .null
@@ -97,15 +97,15 @@ private struct JSONTreeBuilder {
         return node
     }
 
-    private mutating func entries() throws(JSONError) -> [YAMLEntry] {
+    private mutating func parseEntries() throws(JSONError) -> [YAMLEntry] {
         var entries: [YAMLEntry] = []
         try self.reader.beginObject()
         while !self.isFull {
-            self.locate()
+            self.advanceSourcePosition()
             let (line, column) = (self.counter.line, self.counter.column)
             guard let name = try self.reader.nextName() else { break }
-            let key = self.reader.string(of: name)
-            entries.append(YAMLEntry(key: key, line: line, column: column, value: try self.node()))
+            let key = self.reader.decodeString(name)
+            entries.append(YAMLEntry(key: key, line: line, column: column, value: try self.parseNode()))
         }
         return entries
     }
@@ -115,35 +115,35 @@ extension YAMLNode {
     var position: TextPosition { TextPosition(line: self.line, column: self.column) }
 
     /// Returns a scalar at this node's position.
-    func with(_ text: String) -> YAMLNode {
+    func makeScalar(_ text: String) -> YAMLNode {
         YAMLNode(line: self.line, column: self.column, content: .scalar(text))
     }
 
     /// Returns a list at this node's position.
-    func with(_ elements: [YAMLNode]) -> YAMLNode {
+    func makeSequence(_ elements: [YAMLNode]) -> YAMLNode {
         YAMLNode(line: self.line, column: self.column, content: .sequence(elements))
     }
 
     /// Returns a mapping at this node's position, without the members that are nil.
-    func with(members: KeyValuePairs<String, YAMLNode?>) -> YAMLNode {
-        self.with(
+    func makeMapping(members: KeyValuePairs<String, YAMLNode?>) -> YAMLNode {
+        self.makeMapping(
             entries: members.compactMap { key, value in
                 value.map { YAMLEntry(key: key, line: $0.line, column: $0.column, value: $0) }
             }
         )
     }
 
-    func with(entries: [YAMLEntry]) -> YAMLNode {
+    func makeMapping(entries: [YAMLEntry]) -> YAMLNode {
         YAMLNode(line: self.line, column: self.column, content: .mapping(entries))
     }
 
     /// A mapping of tags as a list of keys and values.
     var tagList: YAMLNode {
-        self.with(self.entries.map { self.with(members: ["Key": $0.keyNode, "Value": $0.value]) })
+        self.makeSequence(self.entries.map { self.makeMapping(members: ["Key": $0.keyNode, "Value": $0.value]) })
     }
 
     /// Returns a member, unless it is null or an empty string.
-    func member(_ key: String) -> YAMLNode? {
+    func nonEmptyMember(_ key: String) -> YAMLNode? {
         self[key].flatMap { $0.isNull || $0.text == "" ? nil : $0 }
     }
 }

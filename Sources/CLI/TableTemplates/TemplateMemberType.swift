@@ -35,7 +35,7 @@ indirect enum TemplateMemberType: Sendable {
 
 extension TemplateMemberType {
     /// The members of a table in `CreateTable`, `DescribeTable` and CloudFormation together.
-    static let table = merged(
+    static let table = mergeMembers(
         index,
         capacity,
         regional,
@@ -44,9 +44,9 @@ extension TemplateMemberType {
             "AttributeDefinitions": .list(
                 .members(["AttributeName": .text, "AttributeType": .text])
             ),
-            "LocalSecondaryIndexes": .list(.members(merged(index, projection))),
-            "GlobalSecondaryIndexes": .list(.members(merged(index, projection, capacity, reads))),
-            "VectorIndexes": .list(.members(merged(projection, vector))),
+            "LocalSecondaryIndexes": .list(.members(mergeMembers(index, projection))),
+            "GlobalSecondaryIndexes": .list(.members(mergeMembers(index, projection, capacity, reads))),
+            "VectorIndexes": .list(.members(mergeMembers(projection, vector))),
             "BillingMode": .text,
             "StreamSpecification": .members(["StreamEnabled": .flag, "StreamViewType": .text]),
             "TimeToLiveSpecification": .members(["Enabled": .flag, "AttributeName": .text]),
@@ -58,7 +58,7 @@ extension TemplateMemberType {
 
     static let tag = TemplateMemberType.optional(.members(["Key": .text, "Value": .text]))
 
-    private static func merged(_ parts: [String: TemplateMemberType]...) -> [String: TemplateMemberType] {
+    private static func mergeMembers(_ parts: [String: TemplateMemberType]...) -> [String: TemplateMemberType] {
         parts.reduce(into: [:]) { $0.merge($1) { $1 } }
     }
 
@@ -77,18 +77,18 @@ extension TemplateMemberType {
             .members(["AttributeName": .text, "SearchSchemaElementType": .text])
         ),
     ]
-    private static let replica = merged(
+    private static let replica = mergeMembers(
         regionMembers,
         regional,
         [
             "KMSMasterKeyId": .optional(.text),
             "ReplicaTableClassSummary": .members(["TableClass": .text]),
-            "GlobalSecondaryIndexes": .list(.members(merged(reads, ["IndexName": .text]))),
+            "GlobalSecondaryIndexes": .list(.members(mergeMembers(reads, ["IndexName": .text]))),
         ]
     )
 
     /// The settings that each replica has for itself.
-    private static let regional = merged(
+    private static let regional = mergeMembers(
         reads,
         [
             "TableClass": .text, "DeletionProtectionEnabled": .flag, "Tags": .optional(.tags),

@@ -21,20 +21,20 @@ extension ClientEnvironment {
 
     /// Replaces the access key with one that AWS rejects.
     public var withDummyKey: ClientEnvironment {
-        self.without("AWS_SESSION_TOKEN").without("AWS_CREDENTIAL_EXPIRATION")
-            .setting(["AWS_ACCESS_KEY_ID": "local", "AWS_SECRET_ACCESS_KEY": "local"])
+        self.removingVariable("AWS_SESSION_TOKEN").removingVariable("AWS_CREDENTIAL_EXPIRATION")
+            .settingVariables(["AWS_ACCESS_KEY_ID": "local", "AWS_SECRET_ACCESS_KEY": "local"])
     }
 
     /// Disables every source of credentials except the access key in the environment.
     ///
     /// An empty file in `folder` replaces the shared AWS files. The Java SDK warns about /dev/null.
     public func withoutCredentialProviders(in folder: String) -> ClientEnvironment {
-        let path = Files.absolute(folder + "/empty-aws-config")
+        let path = Files.absolutePath(folder + "/empty-aws-config")
         let empty = (try? Files.write([], to: path)) == nil ? "/dev/null" : path
         let names =
             Self.profileVariables + Self.roleVariables + Self.legacyVariables
             + ["AWS_ROLE_ARN", "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"]
-        return names.reduce(self) { $0.without($1) }.setting([
+        return names.reduce(self) { $0.removingVariable($1) }.settingVariables([
             "AWS_SHARED_CREDENTIALS_FILE": empty, "AWS_CONFIG_FILE": empty,
             "AWS_CREDENTIAL_PROFILES_FILE": empty, "AWS_EC2_METADATA_DISABLED": "true",
         ])

@@ -4,7 +4,7 @@ import Emulators
 /// Warnings about a program that may be calling AWS, or expecting another emulator.
 extension Console {
     public func warnOfRealCredentials(from source: String) {
-        self.error(
+        self.printError(
             "warning: the program inherits AWS credentials from \(source), so an SDK that ignores "
                 + "AWS_ENDPOINT_URL_DYNAMODB would reach real AWS",
             hint: "Add --isolate to give it dummy credentials."
@@ -12,7 +12,7 @@ extension Console {
     }
 
     func warnOfDifferences(from emulator: Emulator) {
-        self.error(
+        self.printError(
             "note: tests that rely on these details of \(emulator.title) fail even with --like",
             hint:
                 "The order of Scan results and attributes, the texts and types of errors, "
@@ -21,7 +21,7 @@ extension Console {
     }
 
     public func warnOfNoRequests() {
-        self.error(
+        self.printError(
             "warning: the program exited, and no request reached a region of the cluster",
             hint: "Some SDKs (JavaScript v2, Java v1, Java v2 before 2.28) ignore "
                 + "AWS_ENDPOINT_URL_DYNAMODB and call real AWS.\n  "

@@ -50,18 +50,18 @@ import Topology
                 hint: "For example: atoll exec -- npm test"
             )
         }
-        let emulator = try command.emulator()
-        let port = try command.port("--port") ?? emulator?.fixedPort
-        guard TemporaryCluster.canRun(program, like: emulator) else {
-            console.error(
+        let emulator = try command.parseEmulator()
+        let port = try command.parsePort("--port") ?? emulator?.fixedPort
+        guard TemporaryCluster.canRunProgram(program, emulating: emulator) else {
+            console.printError(
                 "there is no program \(program)",
                 hint: "Name a program on the PATH, or an executable file: -- ./test.sh"
             )
             return self.notFound
         }
-        let adapter = try LanguageAdapter.chosen(command.value("--adapter"), for: command.program)
+        let adapter = try LanguageAdapter.select(named: command.optionValue("--adapter"), for: command.program)
         let defaultName = emulator == nil ? StartCommand.defaultTopology : "local"
-        let source = try TopologySource.named(command.positional(0) ?? defaultName)
+        let source = try TopologySource.resolve(nameOrPath: command.positional(at: 0) ?? defaultName)
         if emulator != nil { try source.topology.checkAllowsEmulation() }
         guard !source.topology.hasHosts else {
             throw ClusterError(
@@ -90,12 +90,12 @@ import Topology
         for number in InheritedProcessState.stopSignals {
             _ = try? self.loop.onSignal(number) { self.handle(signal: number) }
         }
-        let temporary = try await self.start(topology, like: emulator, port: port)
+        let temporary = try await self.startCluster(topology, emulating: emulator, port: port)
         let cluster = temporary.cluster
-        try temporary.installStandIn(ports: [cluster.state.gatewayPort, port].compactMap { $0 })
-        let keepsCredentials = self.command.has("--keep-credentials")
-        let isWrapped = self.command.has("--with-atoll")
-        let variables = temporary.variables(
+        try temporary.installJavaShim(ports: [cluster.state.gatewayPort, port].compactMap { $0 })
+        let keepsCredentials = self.command.hasOption("--keep-credentials")
+        let isWrapped = self.command.hasOption("--with-atoll")
+        let variables = temporary.clientEnvironment(
             keepsCredentials: keepsCredentials,
             isWrapped: isWrapped
         )
@@ -106,22 +106,22 @@ import Topology
         }
         let before = await cluster.requestCount()
         // With real credentials, a request to AWS may be intended.
-        let redirects = !keepsCredentials || self.command.has("--adapter")
+        let redirects = !keepsCredentials || self.command.hasOption("--adapter")
         let installed = try (redirects ? adapter : nil).map { kind throws(ClusterError) in
-            try InstalledAdapter(kind, in: temporary.root)
+            try InstalledLanguageAdapter(kind, in: temporary.root)
         }
         let added =
-            installed?.variables(ownPorts: temporary.ports + [port].compactMap { $0 }) ?? [:]
+            installed?.environmentVariables(ownPorts: temporary.ports + [port].compactMap { $0 }) ?? [:]
         // Any other local port may be the user's own proxy, mock or second cluster.
-        let isLimited = installed != nil && !self.command.has("--adapter")
+        let isLimited = installed != nil && !self.command.hasOption("--adapter")
         let limit: KeyValuePairs = isLimited ? ["ATOLL_LOCAL_PORTS": Self.emulatorPorts] : [:]
         let status = await self.runProgram(
             (installed?.launcher ?? []) + self.command.program,
-            with: variables.setting(["ATOLL_EXEC": "1"]).setting(added).setting(limit)
+            with: variables.settingVariables(["ATOLL_EXEC": "1"]).settingVariables(added).settingVariables(limit)
         )
-        for notice in installed?.notices ?? [] { self.console.error("warning: " + notice) }
+        for notice in installed?.notices ?? [] { self.console.printError("warning: " + notice) }
         // A status above 128 means that a signal interrupted the command.
-        if status <= 128, await cluster.isUnused(since: before) {
+        if status <= 128, await cluster.hasNoRequests(since: before) {
             self.console.warnOfNoRequests()
         } else if let emulator, (1...128).contains(status) {
             self.console.warnOfDifferences(from: emulator)
@@ -130,15 +130,15 @@ import Topology
         return status
     }
 
-    private func start(_ topology: Topology, like emulator: Emulator?, port: UInt16?)
+    private func startCluster(_ topology: Topology, emulating emulator: Emulator?, port: UInt16?)
         async throws(ClusterError) -> TemporaryCluster
     {
-        try await self.checkIsFree(port)
+        try await self.checkPortIsFree(port)
         do throws(ClusterError) {
             return try await TemporaryCluster(
                 topology,
-                root: try TemporaryCluster.makeRoot("exec", on: self.loop),
-                isImmediate: !self.command.has("--no-immediate"),
+                root: try TemporaryCluster.createRootDirectory("exec", on: self.loop),
+                isImmediate: !self.command.hasOption("--no-immediate"),
                 // A recording would keep further regions from starting.
                 isRecorded: emulator != .moto,
                 like: emulator,
@@ -147,13 +147,13 @@ import Topology
             )
         } catch {
             // Another program may have taken the port during the start.
-            try await self.checkIsFree(port)
+            try await self.checkPortIsFree(port)
             throw error
         }
     }
 
-    private func checkIsFree(_ port: UInt16?) async throws(ClusterError) {
-        guard let port, let taken = await PortCheck(on: self.loop).conflicts([(port, "--port")]).first
+    private func checkPortIsFree(_ port: UInt16?) async throws(ClusterError) {
+        guard let port, let taken = await PortCheck(on: self.loop).findConflicts([(port, "--port")]).first
         else { return }
         throw ClusterError(taken.text, hint: "Free the port, or choose another with --port.")
     }
@@ -164,14 +164,14 @@ import Topology
         program.environment = variables.lines
         program.input = STDIN_FILENO
         program.ownSession = false
-        program.endWithParent(signal: "TERM")
+        program.terminateWithParent(signal: "TERM")
         return await withCheckedContinuation { continuation in
             do throws(LoopError) {
                 self.child = try self.loop.spawn(program) { status, signal in
                     continuation.resume(returning: signal == 0 ? Int32(status) : 128 + signal)
                 }
             } catch {
-                self.console.error(error.description)
+                self.console.printError(error.description)
                 continuation.resume(returning: Self.notFound)
             }
         }
@@ -180,7 +180,7 @@ import Topology
     private func handle(signal number: Int32) {
         guard let child = self.child else { exit(128 + number) }
         // A terminal delivers Ctrl-C to the command too. `with-atoll` never forwards SIGINT.
-        if number == SIGINT, Self.isInForeground || self.command.has("--with-atoll") { return }
+        if number == SIGINT, Self.isInForeground || self.command.hasOption("--with-atoll") { return }
         try? child.kill(number)
     }
 

@@ -13,48 +13,48 @@ struct ExecEnvironment {
     private let inherited = ClientEnvironment.current
 
     /// The variables for a cluster in `root`, which also has `atoll` in its folder `bin`.
-    func variables(root: String) -> ClientEnvironment {
+    func makeEnvironment(root: String) -> ClientEnvironment {
         let access = ClusterClientAccess(
             self.topology.security,
             directory: self.state.directory,
-            read: fileBytes
+            read: readFileBytes
         )
         let region = self.topology.region(self.topology.defaultRegion).name
         var result = self.inherited.settingEndpoint(
-            access.address(self.state.gatewayPort),
+            access.endpointURL(port: self.state.gatewayPort),
             region: self.isWrapped ? self.state.regions[0].name : region
         )
         if !self.keepsCredentials {
             result = access.addingCredentials(to: result.withDummyKey.withoutCredentialProviders(in: root))
         } else if self.inherited.realCredentialSource != nil {
-            result = self.restoring(["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"], in: result)
+            result = self.restoringInherited(["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"], in: result)
         }
         if self.isWrapped {
-            result = self.restoring(["AWS_ENDPOINT_URL_DAX"], in: result)
+            result = self.restoringInherited(["AWS_ENDPOINT_URL_DAX"], in: result)
             if result.defaultProfileSettings.contains("region") {
-                result = self.restoring(["AWS_REGION", "AWS_DEFAULT_REGION"], in: result)
+                result = self.restoringInherited(["AWS_REGION", "AWS_DEFAULT_REGION"], in: result)
             }
         }
-        return self.bypassingProxies(result).setting([
+        return self.bypassingProxies(result).settingVariables([
             "ATOLL_DIR": root, "PATH": "\(root)/bin:\(self.inherited.searchPath)",
         ])
     }
 
-    private func restoring(_ names: [String], in other: ClientEnvironment) -> ClientEnvironment {
+    private func restoringInherited(_ names: [String], in other: ClientEnvironment) -> ClientEnvironment {
         names.reduce(other) { result, name in
-            self.inherited[name].map { result.setting([name: $0]) } ?? result.without(name)
+            self.inherited[name].map { result.settingVariables([name: $0]) } ?? result.removingVariable(name)
         }
     }
 
     /// A proxy cannot reach this machine's loopback address.
     private func bypassingProxies(_ other: ClientEnvironment) -> ClientEnvironment {
-        func value(_ name: String) -> String? {
+        func proxyVariable(_ name: String) -> String? {
             [other[name], other[name.uppercased()]].compactMap { $0 }.first { !$0.isEmpty }
         }
-        let hasProxy = ["http_proxy", "https_proxy", "all_proxy"].contains { value($0) != nil }
-        guard hasProxy, value("no_proxy") != "*" else { return other }
-        let hosts = (value("no_proxy") ?? "localhost") + ",127.0.0.1"
-        return other.setting(["no_proxy": hosts, "NO_PROXY": hosts])
+        let hasProxy = ["http_proxy", "https_proxy", "all_proxy"].contains { proxyVariable($0) != nil }
+        guard hasProxy, proxyVariable("no_proxy") != "*" else { return other }
+        let hosts = (proxyVariable("no_proxy") ?? "localhost") + ",127.0.0.1"
+        return other.settingVariables(["no_proxy": hosts, "NO_PROXY": hosts])
     }
 }
 

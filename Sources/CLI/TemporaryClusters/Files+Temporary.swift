@@ -5,7 +5,7 @@ extension Files {
     /// Creates `atoll-NAME-XXXXXX` in `TMPDIR` or `/tmp`, and returns its path.
     public static func createTemporaryDirectory(_ name: String) throws(ClusterError) -> String {
         let setting = getenv("TMPDIR").map { String(cString: $0) } ?? ""
-        let parent = setting.isEmpty ? "/tmp" : self.absolute(setting)
+        let parent = setting.isEmpty ? "/tmp" : self.absolutePath(setting)
         var path = Array("\(parent)/atoll-\(name)-XXXXXX".utf8CString)
         guard mkdtemp(&path) != nil else {
             throw ClusterError(

@@ -34,10 +34,10 @@ public enum LanguageAdapter: String, CaseIterable, Sendable {
     }
 
     /// The adapter that `--adapter` names, or else the one for this command.
-    public static func chosen(_ name: String?, for command: [String]) throws(UsageError)
+    public static func select(named name: String?, for command: [String]) throws(UsageError)
         -> LanguageAdapter?
     {
-        guard let name else { return self.detected(for: command) }
+        guard let name else { return self.detect(for: command) }
         guard name == "none" || Self(rawValue: name) != nil else {
             throw UsageError(
                 "--adapter \(Escape.terminal(name)) is not valid",
@@ -48,17 +48,17 @@ public enum LanguageAdapter: String, CaseIterable, Sendable {
     }
 
     /// Detects the adapter from the program, a launcher's arguments, or else the project's files.
-    private static func detected(for command: [String]) -> LanguageAdapter? {
-        func name(_ path: some StringProtocol) -> String {
+    private static func detect(for command: [String]) -> LanguageAdapter? {
+        func basename(_ path: some StringProtocol) -> String {
             String(path.split(separator: "/").last ?? "")
         }
-        let first = name(command.first ?? "")
+        let first = basename(command.first ?? "")
         guard self.launchers.contains(first) || first.hasSuffix(".sh") else {
             return self.allCases.first { $0.programs.contains(first) }
         }
         let arguments = command.flatMap { $0.split { " ;&|()\n".contains($0) } }.filter {
             !$0.contains("=")
-        }.map(name)
+        }.map(basename)
         // Earlier programs are likely to prepare the tests.
         for word in arguments.reversed() {
             if word == "pytest" { return nil }
@@ -72,7 +72,7 @@ public enum LanguageAdapter: String, CaseIterable, Sendable {
 }
 
 /// An adapter's files in the folder of a temporary cluster.
-public struct InstalledAdapter: Sendable {
+public struct InstalledLanguageAdapter: Sendable {
     private static let noticeBytesMax = 4_096
 
     private let folder: String
@@ -83,7 +83,7 @@ public struct InstalledAdapter: Sendable {
         let source = "built-in:/adapters/" + adapter.rawValue
         do throws(FileError) {
             for path in [self.folder, self.workFolder] { try Files.createDirectory(path) }
-            for name in BuiltInFiles.names(in: source) {
+            for name in BuiltInFiles.fileNames(in: source) {
                 try Files.write(try Files.read("\(source)/\(name)"), to: "\(self.folder)/\(name)")
             }
         } catch {
@@ -101,7 +101,7 @@ public struct InstalledAdapter: Sendable {
     }
 
     /// Requests to the `ownPorts` of the cluster are not redirected.
-    public func variables(ownPorts: [UInt16]) -> KeyValuePairs<String, String> {
+    public func environmentVariables(ownPorts: [UInt16]) -> KeyValuePairs<String, String> {
         [
             "ATOLL_ADAPTER_WORK": self.workFolder,
             "ATOLL_OWN_PORTS": ownPorts.map(String.init).joined(separator: ","),
@@ -110,7 +110,7 @@ public struct InstalledAdapter: Sendable {
 
     /// Why the adapter could not attach.
     public var notices: [String] {
-        let bytes = Files.tail(self.workFolder + "/notices", limit: Self.noticeBytesMax)
+        let bytes = Files.readTail(self.workFolder + "/notices", limit: Self.noticeBytesMax)
         let lines = String(decoding: bytes, as: UTF8.self).split(whereSeparator: \.isNewline)
         return Set(lines.map { Escape.terminal($0, max: 300) }).sorted()
     }

@@ -7,7 +7,7 @@ public import Topology
 
 /// A cluster on free ports, which is removed when this process exits, even if it is killed.
 @MainLoop public struct TemporaryCluster {
-    public let cluster: RunCluster
+    public let cluster: TestClusterHandle
     /// The cluster's `ATOLL_DIR`.
     public let root: String
     private let topology: Topology
@@ -17,7 +17,7 @@ public import Topology
     public init(yaml: String, name: String, like emulator: Emulator?, on loop: EventLoop)
         async throws(ClusterError)
     {
-        let root = try Self.makeRoot(name, on: loop)
+        let root = try Self.createRootDirectory(name, on: loop)
         let (bytes, path) = (Array(yaml.utf8), "\(root)/\(name).yaml")
         guard let topology = try? Topology(yaml: bytes, path: path) else {
             preconditionFailure("a built-in topology is invalid")
@@ -48,7 +48,7 @@ public import Topology
     )
         async throws(ClusterError)
     {
-        var launch = ClusterLaunch(
+        var launch = ClusterLaunchOptions(
             topologyFile: topology.path,
             name: "tests",
             root: root,
@@ -63,29 +63,29 @@ public import Topology
         if let extraPort { launch.options += ["--extra-port", "\(extraPort)"] }
         (self.topology, self.root, self.emulator) = (topology, root, emulator)
         do throws(ClusterError) {
-            self.cluster = try await RunCluster.start(topology, launch, on: loop)
+            self.cluster = try await TestClusterHandle.start(topology, options: launch, on: loop)
         } catch {
             try? Files.remove(root)
             throw error
         }
     }
 
-    /// Whether a program can be started with ``variables(keepsCredentials:isWrapped:)``.
-    public nonisolated static func canRun(_ program: String, like emulator: Emulator?) -> Bool {
+    /// Whether a program can be started with ``clientEnvironment(keepsCredentials:isWrapped:)``.
+    public nonisolated static func canRunProgram(_ program: String, emulating emulator: Emulator?) -> Bool {
         let searchPath = ClientEnvironment.current.searchPath
         return program == "atoll" || program == "java" && emulator == .dynamoDBLocal
             || Files.isProgram(program, searchPath: searchPath, directory: ".")
     }
 
     /// The environment in which AWS SDKs and `atoll` use this cluster.
-    public func variables(keepsCredentials: Bool, isWrapped: Bool = false) -> ClientEnvironment {
+    public func clientEnvironment(keepsCredentials: Bool, isWrapped: Bool = false) -> ClientEnvironment {
         ExecEnvironment(
             topology: self.topology,
             state: self.cluster.state,
             keepsCredentials: keepsCredentials,
             isWrapped: isWrapped
-        ).variables(root: self.root).without("ATOLL_EXEC").without("ATOLL_LIKE")
-            .setting(self.emulator.map { ["ATOLL_LIKE": $0.rawValue] } ?? [:])
+        ).makeEnvironment(root: self.root).removingVariable("ATOLL_EXEC").removingVariable("ATOLL_LIKE")
+            .settingVariables(self.emulator.map { ["ATOLL_LIKE": $0.rawValue] } ?? [:])
     }
 
     /// The ports at which the cluster serves DynamoDB.
@@ -96,9 +96,9 @@ public import Topology
     }
 
     /// Puts `java` on the command's `PATH` if the cluster replaces DynamoDB Local.
-    public func installStandIn(ports: [UInt16]) throws(ClusterError) {
+    public func installJavaShim(ports: [UInt16]) throws(ClusterError) {
         guard self.emulator == .dynamoDBLocal else { return }
-        try JavaStandIn.install(in: self.root + "/bin", clusterPorts: ports)
+        try JavaCommandShim.install(in: self.root + "/bin", clusterPorts: ports)
     }
 
     /// Returns the list of requests that only `--like` has accepted, as text; empty if none.
@@ -109,7 +109,7 @@ public import Topology
     }
 
     /// Creates a directory that has `atoll` in its folder `bin`.
-    static func makeRoot(_ name: String, on loop: EventLoop) throws(ClusterError) -> String {
+    static func createRootDirectory(_ name: String, on loop: EventLoop) throws(ClusterError) -> String {
         let root = try Files.createTemporaryDirectory(name)
         self.removeAfterExit(root, on: loop)
         guard mkdir(root + "/bin", 0o755) == 0, symlink(AtollBinary.ownPath, root + "/bin/atoll") == 0

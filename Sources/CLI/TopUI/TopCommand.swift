@@ -22,20 +22,20 @@ public enum TopCommand {
 
     public static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
         if command.spec.name == TerminalRestorer.command { return TerminalRestorer.run(command) }
-        let cluster = try ClusterDirectory.running(named: command.value("--cluster"))
-        if !command.has("--once"), let size = TerminalDevice.size, !Self.isDumb,
+        let cluster = try ClusterDirectory.runningCluster(named: command.optionValue("--cluster"))
+        if !command.hasOption("--once"), let size = TerminalDevice.size, !Self.isDumb,
             isatty(STDIN_FILENO) == 1, let modes = TerminalModes(of: STDIN_FILENO)
         {
-            return try Self.show(cluster, modes, size, isColored: console.style.isColored)
+            return try Self.runInteractive(cluster, modes: modes, size: size, isColored: console.style.isColored)
         }
-        console.print(try Self.text(of: cluster, width: console.style.width))
+        console.print(try Self.renderSnapshot(of: cluster, width: console.style.width))
         return ExitCode.success
     }
 
-    private static func show(
+    private static func runInteractive(
         _ cluster: ClusterState,
-        _ modes: TerminalModes,
-        _ size: ScreenSize,
+        modes: TerminalModes,
+        size: ScreenSize,
         isColored: Bool
     ) throws(ClusterError) -> Int32 {
         let failure = try MainLoop.run { loop -> ClusterError? in
@@ -57,7 +57,7 @@ public enum TopCommand {
     }
 
     /// Returns one snapshot of the screen as plain text.
-    private static func text(
+    private static func renderSnapshot(
         of cluster: ClusterState,
         width: Int?
     ) throws(ClusterError) -> String {
@@ -70,20 +70,20 @@ public enum TopCommand {
             )
         }
         let columns = min(max(width ?? 100, TopScreen.sizeMin.columns), TopScreen.columnsWide - 1)
-        return TopScreen.snapshot(timeline, columns: columns, charset: Self.charset).frame.text
+        return TopScreen.makeStaticScreen(timeline, columns: columns, charset: Self.charset).frame.text
     }
 
     // MARK: The terminal's kind
 
-    private static func variable(_ name: String) -> String? {
+    private static func environmentVariable(_ name: String) -> String? {
         getenv(name).map { String(cString: $0) }.flatMap { $0.isEmpty ? nil : $0 }
     }
 
     /// Whether the terminal lacks cursor movement.
-    private static var isDumb: Bool { ["dumb", nil].contains(Self.variable("TERM")) }
+    private static var isDumb: Bool { ["dumb", nil].contains(Self.environmentVariable("TERM")) }
 
     private static var charset: Charset {
-        let locale = ["LC_ALL", "LC_CTYPE", "LANG"].lazy.compactMap(Self.variable).first ?? "C"
+        let locale = ["LC_ALL", "LC_CTYPE", "LANG"].lazy.compactMap(Self.environmentVariable).first ?? "C"
         let name = locale.lowercased()
         return name.contains("utf-8") || name.contains("utf8") ? .unicode : .ascii
     }

@@ -30,37 +30,37 @@ enum AboutCommands {
             (manual): print the manual page
             $ atoll manual # for man -l -
 
-            \(AgreeCommand.specification)
+            \(SimRealAgreementCommand.specification)
             """
     )
 
     static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
         switch command.spec.name {
-        case "version": console.print(self.version(asJSON: command.has("--json")))
+        case "version": console.print(self.formatVersion(asJSON: command.hasOption("--json")))
         case "operations":
-            let isPage = command.has("--markdown")
+            let isPage = command.hasOption("--markdown")
             console.print(isPage ? OperationsReference.markdown : OperationsReference.text)
         case "completion": console.print(try ShellCompletion.script(for: command.positionals[0]))
-        case "agree": return try AgreeCommand.run(command, console)
+        case "agree": return try SimRealAgreementCommand.run(command, console)
         case "complete":
-            let completion = ShellCompletion(commands: Atoll.commands, values: self.values)
+            let completion = ShellCompletion(commands: Atoll.commands, values: self.completionValues)
             let found = completion.candidates(for: command.program)
             console.print(found.map { "\($0.word)\t\($0.help)\n" }.joined())
-        default: console.print(ManualPage.text(of: Atoll.commands, version: Atoll.version))
+        default: console.print(ManualPage.render(commands: Atoll.commands, version: Atoll.version))
         }
         return ExitCode.success
     }
 
-    private static func version(asJSON: Bool) -> String {
+    private static func formatVersion(asJSON: Bool) -> String {
         var json = AtollBinary.own.json
         json["version"] = .string(Atoll.version)
         json["features"] = .array(AtollBinary.own.features.map { .string($0) })
-        json["isOptimized"] = .bool(OwnBuild.isOptimized)
-        return (asJSON ? json.pretty() : "atoll \(Atoll.version), \(AtollBinary.own.text)") + "\n"
+        json["isOptimized"] = .bool(BuildConfiguration.isOptimized)
+        return (asJSON ? json.prettyPrinted() : "atoll \(Atoll.version), \(AtollBinary.own.text)") + "\n"
     }
 
     /// Lists a placeholder's values from files only, so that a frozen cluster cannot hang a shell.
-    private static func values(of placeholder: String, after arguments: [String]) -> [String] {
+    private static func completionValues(of placeholder: String, after arguments: [String]) -> [String] {
         switch placeholder {
         case "EFFECT": return RequestEffect.names
         case "SHELL": return ["bash", "fish", "zsh"]
@@ -69,7 +69,7 @@ enum AboutCommands {
         case "TOPOLOGY": return TopologyFiles.standard.names
         case "REGION", "NODE", "TARGET", "A", "B":
             let name = arguments.drop { $0 != "--cluster" }.dropFirst().first
-            guard let cluster = try? ClusterDirectory.running(named: name) else { return [] }
+            guard let cluster = try? ClusterDirectory.runningCluster(named: name) else { return [] }
             return (placeholder == "NODE" ? [] : cluster.regions.map(\.name))
                 + (placeholder == "REGION" ? [] : cluster.nodes.map(\.name))
         default: return []

@@ -26,10 +26,10 @@ import TopUI
 @main enum Atoll {
     static let version = "0.1.0"
 
-    private typealias Run = (ParsedCommand, Console) throws -> Int32
+    private typealias CommandHandler = (ParsedCommand, Console) throws -> Int32
 
     /// Every command, with the function that executes it.
-    private static var handlers: [(commands: [CommandSpec], run: Run)] {
+    private static var handlers: [(commands: [CommandSpec], run: CommandHandler)] {
         [
             (
                 CommandCatalog.all,
@@ -37,12 +37,12 @@ import TopUI
                     guard command.spec.name == "up" else {
                         return try SupervisorCommands.run(command, console)
                     }
-                    let start = try SnapshotCommands.prepare(command, console, .stores)
+                    let start = try SnapshotCommands.installSnapshotIfRequested(command, console, .stores)
                     return try UpCommand(command: start, console: console).run(.stores)
                 }
             ),
             (LocalCommand.all, LocalCommand.run),
-            (JavaStandIn.all, JavaStandIn.run),
+            (JavaCommandShim.all, JavaCommandShim.run),
             (TopCommand.all, TopCommand.run),
             (SQLCommand.all, SQLCommand.run),
             (ExperimentCommands.all, { try ExperimentCommands.run($0, $1, version: self.version) }),
@@ -73,14 +73,14 @@ import TopUI
 
     static func main() {
         InheritedProcessState.openStandardStreams()
-        self.findHome()
+        self.setDefaultHomeDirectory()
         let console = Console()
-        exit(console.exitCode(after: self.run(InheritedProcessState.arguments, console)))
+        exit(console.finalExitCode(for: self.run(InheritedProcessState.arguments, console)))
     }
 
     /// An installed program has its topologies and experiments in `../share/atoll`.
-    private static func findHome() {
-        let home = Files.directory(of: Files.resolvingSymlinks("/proc/self/exe")) + "/../share/atoll"
+    private static func setDefaultHomeDirectory() {
+        let home = Files.parentDirectory(of: Files.resolvingSymlinks("/proc/self/exe")) + "/../share/atoll"
         if Files.isDirectory(home) { setenv("ATOLL_HOME", Files.resolvingSymlinks(home), 0) }
     }
 
@@ -89,9 +89,9 @@ import TopUI
         do {
             let help = HelpText(commands: self.commands, style: console.style)
             let parser = ArgumentParser(commands: self.commands)
-            switch try parser.parse(LocalCommand.normalized(arguments), warn: { console.error($0) }) {
-            case .help(let path): console.print(try help.text(for: path))
-            case .manual(let path): console.print(try help.text(for: path, isFull: true))
+            switch try parser.parse(LocalCommand.normalizeFlags(arguments), warn: { console.printError($0) }) {
+            case .help(let path): console.print(try help.render(for: path))
+            case .manual(let path): console.print(try help.render(for: path, isFull: true))
             case .run(let command):
                 ClusterSearch.locateCluster(command, console)
                 if self.synchronousCommands.contains(command.spec.name) { atoll_forgo_tasks() }
@@ -102,11 +102,11 @@ import TopUI
             }
             return ExitCode.success
         } catch let error as UsageError {
-            console.error(error.message, hint: error.hint)
+            console.printError(error.message, hint: error.hint)
             return ExitCode.usageError
         } catch let error as ClusterError {
             // An empty message means a closed pipe, as with `| head`, which needs no report.
-            if !error.message.isEmpty { console.error(error.message, hint: error.hint) }
+            if !error.message.isEmpty { console.printError(error.message, hint: error.hint) }
             return ExitCode.failed
         } catch {
             preconditionFailure("a command throws \(error)")
@@ -114,13 +114,13 @@ import TopUI
     }
 }
 
-extension DataReader {
+extension OfflineNodeReader {
     /// Reads the stores of this program's nodes.
-    static let stores = DataReader(
-        membership: { StoppedNode.membership(in: $0) },
+    static let stores = OfflineNodeReader(
+        membership: { OfflineNodeData.readMembership(in: $0) },
         catalog: { (directory, keysFile) throws(ClusterError) in
             do throws(NodeHostError) {
-                let found = try StoppedNode.catalog(in: directory, keysFile: keysFile)
+                let found = try OfflineNodeData.readCatalog(in: directory, keysFile: keysFile)
                 return (
                     found.version,
                     found.tables.map {
@@ -137,8 +137,8 @@ extension DataReader {
 
 extension ParsedCommand {
     /// Returns the value of a required option.
-    func required(_ name: String) throws(UsageError) -> String {
-        guard let value = self.value(name) else {
+    func requiredOption(_ name: String) throws(UsageError) -> String {
+        guard let value = self.optionValue(name) else {
             throw UsageError(
                 "\"atoll \(self.spec.name)\" needs \(name)",
                 hint: "Usage: \(self.spec.usage)"
@@ -148,8 +148,8 @@ extension ParsedCommand {
     }
 
     /// `--port-offset`, or zero.
-    func portOffset() throws(UsageError) -> Int {
-        guard let text = self.value("--port-offset") else { return 0 }
+    func parsePortOffset() throws(UsageError) -> Int {
+        guard let text = self.optionValue("--port-offset") else { return 0 }
         guard let offset = Int(text) else {
             throw UsageError(
                 "--port-offset \(text) is not a number",

@@ -7,7 +7,7 @@ import Glibc
 /// The databases of `atoll local` without `-sharedDb`: the main cluster and its `databases/db-N`.
 ///
 /// In each, the file `owner` holds `KEY/REGION`. No path contains text from a request.
-struct DatabaseFolders: DatabaseStore {
+struct DatabaseFolders: LocalDatabaseProvider {
     /// Includes the main cluster; each running database takes three processes.
     static let countMax = 32
 
@@ -19,11 +19,11 @@ struct DatabaseFolders: DatabaseStore {
     /// The directory of every possible database, whether it exists or not.
     var all: [ClusterDirectory] { (0..<Self.countMax).map(self.directory) }
 
-    private func directory(_ number: Int) -> ClusterDirectory {
+    private func directory(forDatabase number: Int) -> ClusterDirectory {
         number == 0 ? self.main : ClusterDirectory(path: self.root + "/db-\(number)")
     }
 
-    func number(of identity: [UInt8]) throws(DatabaseError) -> Int {
+    func findOrCreateDatabase(for identity: [UInt8]) throws(DatabaseError) -> Int {
         let owners = self.all.map { $0.path + "/owner" }
         do throws(FileError) {
             for (number, file) in owners.enumerated() where !Files.isMissing(file) {
@@ -39,7 +39,7 @@ struct DatabaseFolders: DatabaseStore {
                 return number
             }
         } catch {
-            throw Self.failure(error.description)
+            throw Self.unavailableError(error.description)
         }
         throw .limitReached(
             "atoll local keeps at most \(Self.countMax) databases, one for each pair of access key "
@@ -48,12 +48,12 @@ struct DatabaseFolders: DatabaseStore {
         )
     }
 
-    func start(
+    func startCluster(
         _ number: Int,
         on loop: EventLoop,
         onExit: @escaping (DatabaseError) -> Void
     ) throws(DatabaseError) -> ChildProcess {
-        let directory = self.directory(number)
+        let directory = self.directory(forDatabase: number)
         let path = directory.supervisorLog
         var arguments = ["local", "-sharedDb", "--database", directory.path]
         if self.delaysStatuses { arguments.append("-delayTransientStatuses") }
@@ -61,22 +61,22 @@ struct DatabaseFolders: DatabaseStore {
             let log = try Files.openLog(path)
             defer { close(log) }
             return try loop.spawn(ChildProcess.Command(AtollBinary.ownPath, arguments, output: log)) {
-                onExit(Self.failure("\(ChildProcess.exitDescription(status: $0, signal: $1)); see \(path)"))
+                onExit(Self.unavailableError("\(ChildProcess.exitDescription(status: $0, signal: $1)); see \(path)"))
             }
         } catch {
-            throw Self.failure(error.description)
+            throw Self.unavailableError(error.description)
         }
     }
 
     func ports(of number: Int, pid: Int32) -> (node: UInt16, services: UInt16)? {
         // In a container the state of an earlier run may name the same process ID.
-        guard let state = ClusterState.read(from: self.directory(number)), state.pid == pid,
+        guard let state = ClusterState.read(from: self.directory(forDatabase: number)), state.pid == pid,
             state.phase == .ready, state.isRunning, let node = state.nodes.first
         else { return nil }
         return (node.port, state.controlPort)
     }
 
-    private static func failure(_ cause: String) -> DatabaseError {
+    private static func unavailableError(_ cause: String) -> DatabaseError {
         .unavailable("Cannot open the database of this access key and region: \(cause)")
     }
 }

@@ -14,14 +14,14 @@ enum DaxNodeCommand {
     )
 
     static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
-        guard let index = Int(try command.required("--place")) else {
+        guard let index = Int(try command.requiredOption("--place")) else {
             throw UsageError("--place takes a number", hint: "For example: --place 0")
         }
         do throws(CacheHostError) {
             try CacheProcess.run(
                 file: command.positionals[0],
                 index: index,
-                diesWithParent: command.has("--die-with-parent")
+                diesWithParent: command.hasOption("--die-with-parent")
             )
             return ExitCode.success
         } catch {

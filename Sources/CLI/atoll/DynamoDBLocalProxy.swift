@@ -9,7 +9,7 @@ import HTTPClient
 /// Faults and summaries then cover that suite too. One instance at a time uses the cluster. Further
 /// instances need separate tables, so they become an ordinary `atoll local`.
 struct DynamoDBLocalProxy {
-    let options: LocalOptions
+    let options: DynamoDBLocalOptions
     /// The folder of the `java` command, which also holds the state that instances share.
     let folder: String
     /// The ports that the cluster serves.

@@ -9,21 +9,21 @@ import YAML
 extension EmulationSettings {
     /// Reads the options of `atoll gateway`; nil without `--like`.
     init?(_ command: ParsedCommand, _ topology: Topology) throws(UsageError) {
-        guard let emulator = try command.emulator() else { return nil }
+        guard let emulator = try command.parseEmulator() else { return nil }
         self.init(like: emulator)
         let path = topology.path
-        let directory = ClusterDirectory(path: Files.directory(of: path))
-        self.delaysIndexes = command.has("--delay-indexes")
+        let directory = ClusterDirectory(path: Files.parentDirectory(of: path))
+        self.delaysIndexes = command.hasOption("--delay-indexes")
         self.saveTolerated = { try? Files.write($0, to: directory.toleratedFile) }
         // A recorded history has a fixed set of regions.
-        guard emulator == .moto, Recording(for: command) == nil else { return }
+        guard emulator == .moto, HistoryRecordingFiles(for: command) == nil else { return }
         let nodes = JSONValue.integer(topology.replicationFactor)
         self.topologyAdding = { region in
-            guard let root = try? YAMLParser.document(in: Files.read(path)) else { return nil }
+            guard let root = try? YAMLParser.parseDocument(in: Files.read(path)) else { return nil }
             var file = JSONValue(root)
             let added: JSONValue = ["name": .string(region), "nodes": nodes]
-            file["regions"] = .array(file.list("regions") + [added])
-            return (path, file.pretty() + "\n")
+            file["regions"] = .array(file.arrayMember("regions") + [added])
+            return (path, file.prettyPrinted() + "\n")
         }
     }
 }

@@ -41,27 +41,27 @@ enum GatewayCommand {
 
     static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
         let files = ConfigurationFiles(
-            topology: try command.required("--topology"),
-            membership: command.value("--charter"),
-            portOffset: try command.portOffset(),
-            routing: command.value("--global-endpoint")
+            topology: try command.requiredOption("--topology"),
+            membership: command.optionValue("--charter"),
+            portOffset: try command.parsePortOffset(),
+            routing: command.optionValue("--global-endpoint")
         )
-        let traces = try command.traces()
+        let traces = try command.parseTraceSettings()
         let (topology, first) = try files.read()
         var configuration = first
         configuration.traces = traces
-        configuration.local = LocalCommand.endpoint(for: command, topology)
+        configuration.local = LocalCommand.makeLocalEndpoint(for: command, topology: topology)
         configuration.emulation = try EmulationSettings(command, topology)
-        configuration.extraPort = try command.port("--extra-port")
+        configuration.extraPort = try command.parsePort("--extra-port")
         configuration.servesAnyRegion = topology.servesAnyRegion
         if topology.servesAnyRegion, topology.nodes.count == 1 {
             // Tools for DynamoDB Local take an open port to mean that the server is ready.
             configuration.limits.startupGrace = .seconds(10)
         }
-        configuration.hosts = topology.hosts(portOffset: files.portOffset)
+        configuration.hosts = topology.hostsByPort(portOffset: files.portOffset)
         configuration.isClosedInside = topology.security.inside == .closed
         if topology.security.tls != .off {
-            configuration.certificates = command.value("--certificates") ?? "tls"
+            configuration.certificates = command.optionValue("--certificates") ?? "tls"
         }
         configuration.reload = { () throws(GatewayError) in
             do throws(ClusterError) {
@@ -70,18 +70,18 @@ enum GatewayCommand {
                 throw .malformed(error.message)
             }
         }
-        let history = Recording(for: command).map { recording in
+        let history = HistoryRecordingFiles(for: command).map { recording in
             HistorySettings(
                 file: recording.clients,
-                recording: command.value("--recording"),
+                recording: command.optionValue("--recording"),
                 topology: topology.name,
                 regions: topology.regions.map(\.name)
             )
         }
-        if let address = command.value("--listen").flatMap({ ListenAddress($0) }) {
+        if let address = command.optionValue("--listen").flatMap({ ListenAddress($0) }) {
             configuration.address = address
         }
-        try self.serve(configuration, history, topology.security, command)
+        try self.serve(configuration, history: history, security: topology.security, command: command)
         return ExitCode.success
     }
 
@@ -102,7 +102,7 @@ enum GatewayCommand {
                 // A cluster keeps its topology's file in a folder of the cluster's name.
                 let folder = self.topology.split(separator: "/").dropLast().last.map { String($0) }
                 var file = try Topology.load(nameOrPath: self.topology, defaultName: folder)
-                if let routing { file = try file.routing(by: routing, checksRegions: false) }
+                if let routing { file = try file.overridingRouting(with: routing, checksRegions: false) }
                 let stored = try self.membership.map { (path) throws(TopologyError) in
                     try ClusterMembership.load(path: path)
                 }
@@ -114,25 +114,25 @@ enum GatewayCommand {
                     hint: "Check a file: atoll topology check FILE"
                 )
             }
-            let ports = try ClusterPorts.checked(topology, offset: self.portOffset)
-            return (topology, GatewayCommand.configuration(topology, membership, ports))
+            let ports = try ClusterPorts.makeValidated(topology, offset: self.portOffset)
+            return (topology, GatewayCommand.makeConfiguration(topology: topology, membership: membership, ports: ports))
         }
     }
 
     private static func serve(
         _ configuration: GatewayConfiguration,
-        _ history: HistorySettings?,
-        _ security: SecuritySettings,
-        _ command: ParsedCommand
+        history: HistorySettings?,
+        security: SecuritySettings,
+        command: ParsedCommand
     ) throws(ClusterError) {
         do throws(GatewayError) {
             var configuration = configuration
-            if let faults = command.value("--endpoints") { try configuration.setFaults(faults) }
-            if let rules = command.value("--request-rules") {
+            if let faults = command.optionValue("--endpoints") { try configuration.setFaults(faults) }
+            if let rules = command.optionValue("--request-rules") {
                 try configuration.setRequestRules(rules)
             }
-            if let orders = command.value("--routes") {
-                try configuration.routes?.setControls(orders)
+            if let orders = command.optionValue("--routes") {
+                try configuration.routes?.setRoutingControls(json: orders)
             }
             try GatewayProcess.run(
                 configuration,
@@ -144,12 +144,12 @@ enum GatewayCommand {
                     guard security.inspectsRequests else { return nil }
                     return try IAMAuthenticator(
                         security,
-                        keysFile: command.value("--keys") ?? "keys.json",
-                        auditFile: command.value("--audit") ?? "audit.jsonl",
+                        keysFile: command.optionValue("--keys") ?? "keys.json",
+                        auditFile: command.optionValue("--audit") ?? "audit.jsonl",
                         on: loop
                     )
                 },
-                diesWithParent: command.has("--die-with-parent")
+                diesWithParent: command.hasOption("--die-with-parent")
             )
         } catch {
             throw ClusterError(error.message, hint: "Try other ports: --port-offset 1000")
@@ -157,10 +157,10 @@ enum GatewayCommand {
     }
 
     /// Builds the configuration with the default region first, which also serves unsigned requests.
-    private static func configuration(
-        _ topology: Topology,
-        _ membership: ClusterMembership,
-        _ ports: ClusterPorts
+    private static func makeConfiguration(
+        topology: Topology,
+        membership: ClusterMembership,
+        ports: ClusterPorts
     ) -> GatewayConfiguration {
         let others = topology.presentRegions.filter { $0.id != topology.defaultRegion }
         let regions = [topology.region(topology.defaultRegion)] + others
@@ -184,16 +184,16 @@ enum GatewayCommand {
         configuration.routes = topology.routing.map {
             .init($0, regions: topology.routedRegions, port: ports.global, dnsPort: ports.dns)
         }
-        func targets(where isMeant: (ServiceOperation) -> Bool) -> Set<[UInt8]> {
+        func operationTargets(where isMeant: (ServiceOperation) -> Bool) -> Set<[UInt8]> {
             Set(OperationRegistry.all.filter(isMeant).map { Array($0.target.utf8) })
         }
         configuration.operations = OperationKinds(
-            reads: targets { $0.accessKind == .read },
-            writes: targets { $0.accessKind == .write },
-            statements: targets { $0.capacity == .statements }
+            reads: operationTargets { $0.accessKind == .read },
+            writes: operationTargets { $0.accessKind == .write },
+            statements: operationTargets { $0.capacity == .statements }
         )
-        configuration.operations.backups = targets(where: OperationRegistry.backupServiceOperations.contains)
-        configuration.operations.all = targets { _ in true }
+        configuration.operations.backups = operationTargets(where: OperationRegistry.backupServiceOperations.contains)
+        configuration.operations.all = operationTargets { _ in true }
         return configuration
     }
 }

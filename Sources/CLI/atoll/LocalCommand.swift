@@ -32,11 +32,11 @@ struct LocalCommand {
             """
     )
 
-    private let options: LocalOptions
+    private let options: DynamoDBLocalOptions
     private let console: Console
 
     /// Rewrites `--port` to `-port` and so on, because DynamoDB Local accepts both spellings.
-    static func normalized(_ arguments: [String]) -> [String] {
+    static func normalizeFlags(_ arguments: [String]) -> [String] {
         guard arguments.first == "local" else { return arguments }
         let flags = Set(self.all.flatMap(\.options).map(\.name)).subtracting(["-help"])
         return arguments.map { word in
@@ -46,15 +46,15 @@ struct LocalCommand {
     }
 
     static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
-        if command.has("-help") {
+        if command.hasOption("-help") {
             let help = HelpText(commands: self.all, style: console.style)
-            console.print(try help.text(for: command.spec.path, isFull: true))
-        } else if command.has("-version") {
+            console.print(try help.render(for: command.spec.path, isFull: true))
+        } else if command.hasOption("-version") {
             console.print("atoll \(Atoll.version)\n")
         } else {
-            let options = try LocalOptions(command)
-            if let folder = command.value("--stand-in") {
-                let ports = command.values("--cluster-port").compactMap { UInt16($0) }
+            let options = try DynamoDBLocalOptions(command)
+            if let folder = command.optionValue("--stand-in") {
+                let ports = command.optionValues("--cluster-port").compactMap { UInt16($0) }
                 try DynamoDBLocalProxy(options: options, folder: folder, clusterPorts: ports)
                     .serve(console)
             }
@@ -64,25 +64,25 @@ struct LocalCommand {
     }
 
     /// The gateway's part of this mode; nil if `atoll local` did not start the gateway.
-    static func endpoint(for gateway: ParsedCommand, _ topology: Topology) -> LocalEndpoint? {
-        guard let cors = gateway.value("--local").flatMap({ CORSPolicy($0) }) else { return nil }
+    static func makeLocalEndpoint(for gateway: ParsedCommand, topology: Topology) -> DynamoDBLocalSettings? {
+        guard let cors = gateway.optionValue("--local").flatMap({ CORSPolicy($0) }) else { return nil }
         let folders = DatabaseFolders(
-            main: ClusterDirectory(path: Files.directory(of: topology.path)),
+            main: ClusterDirectory(path: Files.parentDirectory(of: topology.path)),
             delaysStatuses: !topology.tables.isImmediate
         )
-        let isSeparate = gateway.has("--separate-databases")
-        return LocalEndpoint(cors: cors, databases: isSeparate ? folders : nil)
+        let isSeparate = gateway.hasOption("--separate-databases")
+        return DynamoDBLocalSettings(cors: cors, databases: isSeparate ? folders : nil)
     }
 
     private func start() throws(ClusterError) -> Never {
         if let path = self.options.database { try self.waitForLock(ClusterDirectory(path: path)) }
         var ports = try self.choosePorts()
-        try self.chooseRoot()
+        try self.chooseDataDirectory()
         let directory = ClusterDirectory(cluster: self.options.cluster)
         let lock = try DirectoryLock.acquire(directory) {
             "atoll local -port \(self.options.port) -dbPath OTHER_FOLDER"
         }
-        try self.waitForOrphans(in: directory)
+        try self.waitForOrphanedNodes(in: directory)
         if self.options.compacts { try self.compactDatabases(of: directory) }
         let file = directory.path + "/local.yaml"
         // `--like moto` adds regions, which keep their data across restarts.
@@ -92,7 +92,7 @@ struct LocalCommand {
         if self.options.emulator == .moto || regions.count > 1 {
             ports = try self.choosePortRanges()
         }
-        let topology = self.options.topology(regions: regions, ports: ports)
+        let topology = self.options.makeTopologyYAML(regions: regions, ports: ports)
         do throws(FileError) {
             try Files.write(Array(topology.utf8), to: file)
         } catch {
@@ -121,7 +121,7 @@ struct LocalCommand {
         let isPublic = self.options.database == nil
         return try MainLoop.run { (loop) throws(ClusterError) in
             let fixed = isPublic ? [(port: port, purpose: "-port")] : []
-            if let taken = await PortCheck(on: loop).conflicts(fixed, at: address).first {
+            if let taken = await PortCheck(on: loop).findConflicts(fixed, at: address).first {
                 let hint = "Free the port, or choose another with -port."
                 let check = " --listen must name an address of this machine."
                 let isUsual = ["127.0.0.1", "0.0.0.0"].contains(address.text)
@@ -162,13 +162,13 @@ struct LocalCommand {
     }
 
     /// Sets `ATOLL_DIR`, which is also how other commands find the cluster of this process.
-    private func chooseRoot() throws(ClusterError) {
+    private func chooseDataDirectory() throws(ClusterError) {
         if let database = self.options.database {
-            setenv("ATOLL_DIR", Files.directory(of: database), 1)
+            setenv("ATOLL_DIR", Files.parentDirectory(of: database), 1)
             return
         }
         if self.options.isInMemory {
-            let root = try TemporaryRoot.create()
+            let root = try TemporaryDataDirectory.create()
             setenv("ATOLL_DIR", root.path, 1)
             let location = root.isInMemory ? "in memory" : "on disk (/dev/shm has too little room)"
             self.console.print("  the data is \(location) and is deleted on exit\n")
@@ -176,21 +176,21 @@ struct LocalCommand {
         }
         let folder = Files.resolvingSymlinks(self.options.folder ?? ".")
         if self.options.folder != nil { setenv("ATOLL_DIR", folder + "/.atoll", 1) }
-        let foreign = Files.names(in: folder).first {
+        let foreign = Files.entryNames(in: folder).first {
             $0 == "shared-local-instance.db" || $0.hasSuffix(".db") && $0.contains("_" as Character)
         }
         guard let foreign else { return }
-        self.console.error(
+        self.console.printError(
             "warning: \(folder)/\(foreign) looks like a database of DynamoDB Local",
             hint: "Atoll neither reads nor changes it. Load its tables through the DynamoDB API."
         )
     }
 
     /// The node of a killed supervisor holds its store, and its port, until it has shut down.
-    private func waitForOrphans(in directory: ClusterDirectory) throws(ClusterError) {
+    private func waitForOrphanedNodes(in directory: ClusterDirectory) throws(ClusterError) {
         guard let state = ClusterState.read(from: directory) else { return }
         let ports = state.nodes.filter { $0.pid != nil }.map { (port: $0.port, purpose: $0.name) }
-        _ = try MainLoop.run { loop in await PortCheck(on: loop).conflicts(ports) }
+        _ = try MainLoop.run { loop in await PortCheck(on: loop).findConflicts(ports) }
     }
 
     /// After a kill, the cluster of a further database may still be shutting down.
@@ -210,9 +210,9 @@ struct LocalCommand {
     }
 
     private func compact(_ directory: ClusterDirectory) throws(ClusterError) {
-        for node in Files.names(in: directory.nodesDirectory) {
+        for node in Files.entryNames(in: directory.nodesDirectory) {
             do throws(NodeHostError) {
-                guard let size = try StoppedNode.compact(in: directory.dataDirectory(node)) else {
+                guard let size = try OfflineNodeData.compactStore(in: directory.dataDirectory(node)) else {
                     continue
                 }
                 self.console.print("  compacted from \(size.before) to \(size.after) bytes\n")

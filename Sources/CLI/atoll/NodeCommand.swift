@@ -42,33 +42,33 @@ enum NodeCommand {
 
     static func run(_ command: ParsedCommand, _ console: Console) throws(UsageError) -> Int32 {
         var options = NodeOptions(
-            topology: try command.required("--topology"),
-            node: try command.required("--node"),
-            data: try command.required("--data")
+            topology: try command.requiredOption("--topology"),
+            node: try command.requiredOption("--node"),
+            data: try command.requiredOption("--data")
         )
-        if let cluster = command.value("--cluster") { options.cluster = cluster }
+        if let cluster = command.optionValue("--cluster") { options.cluster = cluster }
         options.build = AtollBinary.own.build
-        options.bootstraps = command.has("--bootstrap")
-        options.startsTogether = command.has("--together")
-        options.portOffset = try command.portOffset()
-        options.diesWithParent = command.has("--die-with-parent")
+        options.bootstraps = command.hasOption("--bootstrap")
+        options.startsTogether = command.hasOption("--together")
+        options.portOffset = try command.parsePortOffset()
+        options.diesWithParent = command.hasOption("--die-with-parent")
         options.applyLog =
-            command.value("--apply-log") ?? Recording(for: command)?.partPath(of: options.node)
-        options.recording = command.value("--recording")
-        options.membershipFile = command.value("--charter")
-        options.functions = command.value("--functions")
-        options.backupStore = command.value("--vault")
-        options.gatewayFormat = command.value("--gateway-format").flatMap { UInt16($0) } ?? 0
-        options.clusterKey = command.value("--cluster-key")
-        options.storageKeys = command.value("--storage-keys")
-        options.isImmediate = command.has("--immediate")
-        options.time = try command.timeScale()
-        options.traces = try command.traces()
-        options.lastStart = command.value("--last-start").flatMap { UInt32($0) } ?? 0
-        options.address = command.value("--listen").flatMap { ListenAddress($0) } ?? .wildcard
-        options.clusterInstanceID = command.value("--founding") ?? ""
-        options.clockOrigin = command.value("--clock-origin").flatMap { UInt64($0) } ?? 0
-        if let text = command.value("--replication") {
+            command.optionValue("--apply-log") ?? HistoryRecordingFiles(for: command)?.nodeFilePath(of: options.node)
+        options.recording = command.optionValue("--recording")
+        options.membershipFile = command.optionValue("--charter")
+        options.functions = command.optionValue("--functions")
+        options.backupStore = command.optionValue("--vault")
+        options.gatewayFormat = command.optionValue("--gateway-format").flatMap { UInt16($0) } ?? 0
+        options.clusterKey = command.optionValue("--cluster-key")
+        options.storageKeys = command.optionValue("--storage-keys")
+        options.isImmediate = command.hasOption("--immediate")
+        options.time = try command.parseTimeScale()
+        options.traces = try command.parseTraceSettings()
+        options.lastStart = command.optionValue("--last-start").flatMap { UInt32($0) } ?? 0
+        options.address = command.optionValue("--listen").flatMap { ListenAddress($0) } ?? .wildcard
+        options.clusterInstanceID = command.optionValue("--founding") ?? ""
+        options.clockOrigin = command.optionValue("--clock-origin").flatMap { UInt64($0) } ?? 0
+        if let text = command.optionValue("--replication") {
             do throws(QuantityError) {
                 options.replicationDelay = try ReplicationDelay(text: text)
             } catch {
@@ -82,7 +82,7 @@ enum NodeCommand {
             try NodeHost.run(options)
             return ExitCode.success
         } catch {
-            console.error(
+            console.printError(
                 error.description,
                 hint: error.isCorruption
                     ? "Rebuild it from its peers: atoll fault restart \(options.node) --wipe"

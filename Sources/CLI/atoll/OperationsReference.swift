@@ -6,7 +6,7 @@ import DynamoAPI
 enum OperationsReference {
     private static var dax: [(name: String, plane: String, note: String)] {
         DaxOperation.allCases.map { ($0.rawValue, "control", $0.note) }
-            + DaxMethods.all.map { ($0.name, "data", $0.note) }
+            + DaxMethodDocumentation.all.map { ($0.name, "data", $0.note) }
     }
 
     /// The page docs/reference/operations.md.
@@ -27,11 +27,11 @@ enum OperationsReference {
 
     /// One line per operation: its name, whether it is supported, and a note.
     static var text: String {
-        func line(_ name: String, _ here: String, _ note: String) -> String {
+        func formatRow(_ name: String, _ here: String, _ note: String) -> String {
             name + String(repeating: " ", count: 38 - name.count) + here
                 + String(repeating: " ", count: 8 - here.count) + note + "\n"
         }
-        let database = OperationRegistry.all.map { line($0.name, $0.isPartial ? "partly" : "yes", $0.note) }
-        return (database + self.dax.map { line("dax:" + $0.name, "yes", $0.note) }).joined()
+        let database = OperationRegistry.all.map { formatRow($0.name, $0.isPartial ? "partly" : "yes", $0.note) }
+        return (database + self.dax.map { formatRow("dax:" + $0.name, "yes", $0.note) }).joined()
     }
 }

@@ -9,11 +9,11 @@ extension Catalog {
     }
 
     /// Gives the table's new indexes ids and partitions; returns the ids.
-    mutating func placeIndexes(of position: Int, at version: UInt64) -> [TableID] {
+    mutating func placeNewIndexes(ofTableAt position: Int, version: UInt64) -> [TableID] {
         var placed: [TableID] = []
         for slot in self.tables[position].options.globals.indices
         where self.tables[position].options.globals[slot].id == TableID(0) {
-            let id = IndexRecord.id(at: version, ordinal: placed.count + 1)
+            let id = IndexRecord.makeID(version: version, ordinal: placed.count + 1)
             self.tables[position].options.globals[slot].id = id
             self.placeIndex(id, of: self.tables[position])
             placed.append(id)
@@ -22,7 +22,7 @@ extension Catalog {
     }
 
     /// Replaces a table's record, provided that `record` was derived from the current version.
-    mutating func replaceTable(_ position: Int, by record: TableRecord, at version: UInt64) -> Change {
+    mutating func replaceTable(at position: Int, with record: TableRecord, version: UInt64) -> CommandEffect {
         let present = self.tables[position]
         guard record.version == present.version else {
             if self.bug == .changeHalfMade {
@@ -37,7 +37,7 @@ extension Catalog {
             !record.options.globals.contains { $0.id == id }
         }
         let partitions = dropped.flatMap { self.removePartitions(of: $0) }
-        let added = self.placeIndexes(of: position, at: version)
+        let added = self.placeNewIndexes(ofTableAt: position, version: version)
         return .changed(
             TableChange(table: record.id, added: added, dropped: dropped, partitions: partitions)
         )

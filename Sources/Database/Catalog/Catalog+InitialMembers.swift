@@ -31,7 +31,7 @@ extension Catalog {
     /// Replaces the partitions of a new table and all its indexes, or of the `lost` indexes only.
     ///
     /// Data of the old partitions may survive, so only new partition IDs are sure to start empty.
-    mutating func recreatePartitions(ofTableAt position: Int, lost: [TableID], at version: UInt64) -> Change {
+    mutating func recreatePartitions(ofTableAt position: Int, lost: [TableID], at version: UInt64) -> CommandEffect {
         let table = self.tables[position]
         let isTableLost = lost.contains(table.id)
         let dropped = isTableLost ? [table.id] + table.options.globals.map(\.id) : lost
@@ -46,7 +46,7 @@ extension Catalog {
             guard lost.contains(table.options.globals[slot].id) else { continue }
             self.tables[position].options.globals[slot].id = TableID(0)
         }
-        change.added += self.placeIndexes(of: position, at: version)
+        change.added += self.placeNewIndexes(ofTableAt: position, version: version)
         self.tables[position].version = version
         return .changed(change)
     }

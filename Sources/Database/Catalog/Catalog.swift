@@ -14,13 +14,13 @@ public struct Catalog: Sendable {
     /// The layout of each table, at the table's position.
     public internal(set) var layouts: [TableLayout] = []
     public internal(set) var map = PartitionMap()
-    var sealed = SealedTables()
+    var retainedDeleted = RetainedDeletedTables()
     public internal(set) var nodeList: RegionNodeList
     public internal(set) var moves = PartitionMoves()
-    public internal(set) var lineage = Lineage()
+    public internal(set) var lineage = PartitionLineage()
 
     /// An injected bug, set only by simulations.
-    public var bug: Bug?
+    public var bug: InjectedBug?
     public let region: RegionID
     private var positionByName: [String: Int] = [:]
     /// The table that each global index belongs to.
@@ -39,29 +39,29 @@ public struct Catalog: Sendable {
         self.nodeList.entries.filter { $0.phase != .gone }.map(\.replica)
     }
 
-    public func position(named name: String) -> Int? { self.positionByName[name] }
+    public func tablePosition(named name: String) -> Int? { self.positionByName[name] }
 
     public func table(named name: String) -> TableRecord? {
         self.positionByName[name].map { self.tables[$0] }
     }
 
     public func table(_ id: TableID) -> TableRecord? {
-        self.position(of: id).map { self.tables[$0] }
+        self.tablePosition(of: id).map { self.tables[$0] }
     }
 
-    /// Nil unless its items may be read and written here, see ``TableRecord/serves(in:)``.
+    /// Returns the named table if its items may be read and written in this region.
     public func servingTable(named name: String) -> TableRecord? {
-        guard let table = self.table(named: name), table.serves(in: self.region) else { return nil }
+        guard let table = self.table(named: name), table.isServing(in: self.region) else { return nil }
         return table
     }
 
     /// Whether a table's items may be read and written here.
-    public func serves(_ table: TableID) -> Bool {
-        self.position(of: table).map { self.tables[$0].serves(in: self.region) } ?? false
+    public func isTableServing(_ table: TableID) -> Bool {
+        self.tablePosition(of: table).map { self.tables[$0].isServing(in: self.region) } ?? false
     }
 
     /// The table and the index of this id.
-    public func index(_ id: TableID) -> (table: TableRecord, index: IndexRecord)? {
+    public func findGlobalIndex(_ id: TableID) -> (table: TableRecord, index: IndexRecord)? {
         guard let table = self.tableByIndex[id].flatMap({ self.table($0) }),
             let index = table.options.globals.first(where: { $0.id == id })
         else { return nil }
@@ -70,13 +70,13 @@ public struct Catalog: Sendable {
 
     /// Returns the partitions of a live or sealed table.
     public func partitions(of table: TableID) -> [PlacedPartition] {
-        self.map.partitions(of: table) ?? self.sealed.map.partitions(of: table) ?? []
+        self.map.partitions(of: table) ?? self.retainedDeleted.map.partitions(of: table) ?? []
     }
 
     /// Returns all hosted partitions of a table, including children being filled and retired
     /// parents.
     public func raftGroups(of table: TableID) -> [PlacedPartition] {
-        self.map.raftGroups(of: table) ?? self.sealed.map.raftGroups(of: table) ?? []
+        self.map.raftGroups(of: table) ?? self.retainedDeleted.map.raftGroups(of: table) ?? []
     }
 
     /// The replica that `node` would hold now.
@@ -85,8 +85,8 @@ public struct Catalog: Sendable {
     }
 
     /// Whether a replica lies on the disk that its node has now.
-    public func isCurrent(_ replica: ReplicaID) -> Bool {
-        replica.sharesDisk(with: self.currentReplica(on: replica.node))
+    public func isOnCurrentDisk(_ replica: ReplicaID) -> Bool {
+        replica.isSameNodeIncarnation(as: self.currentReplica(on: replica.node))
     }
 
     /// Whether a replica was there when the partition was placed on its node.
@@ -101,10 +101,10 @@ public struct Catalog: Sendable {
     }
 
     /// Each node's share of the ring, in parts per million.
-    public var ownership: [(node: NodeID, partsPerMillion: UInt32)] { self.ring.ownership() }
+    public var ownership: [(node: NodeID, partsPerMillion: UInt32)] { self.ring.ownershipShares() }
 
     /// The effect of a command, for the node to act on.
-    public enum Change: Equatable, Sendable {
+    public enum CommandEffect: Equatable, Sendable {
         case none
         case tableExists
         case noSuchTable
@@ -119,7 +119,7 @@ public struct Catalog: Sendable {
         case nodeReplaced(NodeID)
         /// Node phases changed, or the replicas or preferred leaders of these partitions did.
         case ring([PartitionID])
-        case repartitioned(LineageChange)
+        case repartitioned(RepartitionEffect)
     }
 
     /// The changes to a table's placement.
@@ -132,38 +132,38 @@ public struct Catalog: Sendable {
         public var partitions: [PartitionID] = []
     }
 
-    /// Applies the command at `index`; deterministic, so every node comes to the same catalog.
-    public mutating func apply(_ command: CatalogCommand, at index: UInt64) -> Change {
+    /// Applies the command at `findGlobalIndex`; deterministic, so every node comes to the same catalog.
+    public mutating func apply(_ command: CatalogCommand, at index: UInt64) -> CommandEffect {
         precondition(index > self.version, "catalog commands apply once and in order")
         self.version = index
         defer {
-            self.updateLayouts()
+            self.refreshTableLayouts()
             self.removeOrphanedMoves()
         }
         switch command {
         case .createTable(let record):
-            return self.create(record, at: index)
+            return self.createTable(record, version: index)
         case .changeTable(let record):
-            guard let position = self.position(of: record.id) else {
-                return self.changeSealed(record, at: index)
+            guard let position = self.tablePosition(of: record.id) else {
+                return self.updateDeletedTable(record, version: index)
             }
-            return self.replaceTable(position, by: record, at: index)
+            return self.replaceTable(at: position, with: record, version: index)
         case .deleteTable(let id, let version, let time):
-            guard let position = self.position(of: id) else { return .noSuchTable }
+            guard let position = self.tablePosition(of: id) else { return .noSuchTable }
             guard self.tables[position].version == version else { return .stale(id) }
-            return self.remove(position, at: time, version: index)
-        case .removeSealed(let id): return .sealedTableRemoved(partitions: self.removeSealed(id))
+            return self.deleteTable(at: position, time: time, version: index)
+        case .removeSealed(let id): return .sealedTableRemoved(partitions: self.purgeDeletedTable(id))
         case .lineage(let command): return self.apply(command).map { .repartitioned($0) } ?? .none
         case .recreatePartitions(let id, let lost, let version):
-            guard let position = self.position(of: id) else { return .noSuchTable }
+            guard let position = self.tablePosition(of: id) else { return .noSuchTable }
             guard self.tables[position].version == version else { return .stale(id) }
             return self.recreatePartitions(ofTableAt: position, lost: lost, at: index)
         case .registerNode(let replica, let boot):
-            guard self.nodeList.register(replica, boot: boot, firstPlaced: self.map.nextPartition)
+            guard self.nodeList.registerIncarnation(replica, boot: boot, firstPlaced: self.map.nextPartition)
             else { return .none }
             self.moves.replaceIncarnation(with: replica, at: index)
             _ = self.map.replaceIncarnation(with: replica)
-            _ = self.sealed.map.replaceIncarnation(with: replica)
+            _ = self.retainedDeleted.map.replaceIncarnation(with: replica)
             return .nodeReplaced(replica.node)
         case .ring(let command): return .ring(self.apply(command, at: index))
         }
@@ -172,10 +172,10 @@ public struct Catalog: Sendable {
     /// Returns a description of each violated invariant.
     public func checkInvariants() -> [String] {
         var broken = InvariantViolations()
-        broken.add(self.map.checkInvariants(), of: "map")
-        self.checkSealed(&broken)
-        self.checkMoves(&broken)
-        self.checkLineage(&broken)
+        broken.append(contentsOf: self.map.checkInvariants(), context: "map")
+        self.checkDeletedTables(&broken)
+        self.checkMoveInvariants(&broken)
+        self.checkLineageInvariants(&broken)
         broken.expect(self.tables.count <= TableLimits.tablesMax, "\(self.tables.count) tables")
         broken.expect(
             self.positionByName.count == self.tables.count,
@@ -197,14 +197,14 @@ public struct Catalog: Sendable {
             )
             for index in table.options.globals {
                 broken.expect(
-                    self.index(index.id)?.table.id == table.id,
+                    self.findGlobalIndex(index.id)?.table.id == table.id,
                     "index \(index.name) of table \(table.name) is not found"
                 )
             }
             for partition in self.raftGroups(of: table.id) {
                 for replica in partition.replicas {
                     broken.expect(
-                        self.isCurrent(replica),
+                        self.isOnCurrentDisk(replica),
                         "partition \(partition.id.number) is placed on a former incarnation"
                     )
                 }
@@ -216,7 +216,7 @@ public struct Catalog: Sendable {
         return broken.list
     }
 
-    private mutating func create(_ record: TableRecord, at index: UInt64) -> Change {
+    private mutating func createTable(_ record: TableRecord, version index: UInt64) -> CommandEffect {
         guard self.positionByName[self.lookupKey(of: record)] == nil else { return .tableExists }
         var record = record
         record.id = TableID(index)
@@ -224,7 +224,7 @@ public struct Catalog: Sendable {
         self.tables.append(record)
         self.positionByName[self.lookupKey(of: record)] = self.tables.count - 1
         self.addPartitions(of: record.id, count: record.partitionCount)
-        _ = self.placeIndexes(of: self.tables.count - 1, at: index)
+        _ = self.placeNewIndexes(ofTableAt: self.tables.count - 1, version: index)
         return .created(record.id)
     }
 
@@ -251,10 +251,10 @@ public struct Catalog: Sendable {
         )
     }
 
-    mutating func addChildren(of id: TableID, _ ranges: [KeyRange], generation: UInt32)
+    mutating func addChildPartitions(of id: TableID, ranges: [KeyRange], generation: UInt32)
         -> [PartitionID]
     {
-        self.map.addChildren(
+        self.map.addChildPartitions(
             of: id,
             ranges,
             generation: generation,
@@ -264,7 +264,7 @@ public struct Catalog: Sendable {
         ).map(\.id)
     }
 
-    public func position(of id: TableID) -> Int? {
+    public func tablePosition(of id: TableID) -> Int? {
         var low = 0
         var high = self.tables.count
         while low < high {
@@ -274,14 +274,14 @@ public struct Catalog: Sendable {
         return low < self.tables.count && self.tables[low].id == id ? low : nil
     }
 
-    mutating func reindex() {
+    mutating func rebuildNameLookup() {
         self.positionByName.removeAll(keepingCapacity: true)
         for (position, table) in self.tables.enumerated() {
             self.positionByName[self.lookupKey(of: table)] = position
         }
     }
 
-    private mutating func reindexIndexes() {
+    private mutating func rebuildIndexLookup() {
         self.tableByIndex.removeAll()
         for table in self.tables {
             for index in table.options.globals { self.tableByIndex[index.id] = table.id }
@@ -293,39 +293,39 @@ extension Catalog {
     /// The whole state, as a store keeps it between replays of the log.
     public var encoded: [UInt8] {
         var writer = ByteWriter(reserving: 1024)
-        writer.varint(self.version)
-        writer.list(self.tables) { $1.encode(into: &$0) }
+        writer.writeVarint(self.version)
+        writer.writeList(self.tables) { $1.encode(into: &$0) }
         self.nodeList.encode(into: &writer)
         self.moves.encode(into: &writer)
         self.map.encode(into: &writer)
-        writer.list(self.sealed.tables) { $1.encode(into: &$0) }
-        self.sealed.map.encode(into: &writer)
+        writer.writeList(self.retainedDeleted.tables) { $1.encode(into: &$0) }
+        self.retainedDeleted.map.encode(into: &writer)
         self.lineage.encode(into: &writer)
         return writer.bytes
     }
 
-    /// Takes over a state that ``encoded`` wrote.
-    public mutating func restore(_ bytes: [UInt8]) throws(DecodingError) {
+    /// Replaces the state with a snapshot from ``encoded``.
+    public mutating func restore(fromSnapshot bytes: [UInt8]) throws(DecodingError) {
         var reader = ByteReader(bytes)
-        let version = try reader.varint()
-        let tables = try reader.list(TableRecord.init(decoding:))
+        let version = try reader.readVarint()
+        let tables = try reader.readList(TableRecord.init(decoding:))
         var nodeList = self.nodeList
         try nodeList.restore(from: &reader)
         let moves = try PartitionMoves(decoding: &reader)
         let map = try PartitionMap(from: &reader)
-        let sealedTables = try reader.list(TableRecord.init(decoding:))
-        let sealed = SealedTables(tables: sealedTables, map: try PartitionMap(from: &reader))
-        self.lineage = try Lineage(from: &reader)
+        let sealedTables = try reader.readList(TableRecord.init(decoding:))
+        let sealed = RetainedDeletedTables(tables: sealedTables, map: try PartitionMap(from: &reader))
+        self.lineage = try PartitionLineage(from: &reader)
         self.map = map
-        self.sealed = sealed
+        self.retainedDeleted = sealed
         self.version = version
         self.tables = tables
         self.nodeList = nodeList
         self.moves = moves
-        self.reindex()
-        self.reindexIndexes()
+        self.rebuildNameLookup()
+        self.rebuildIndexLookup()
         self.layouts = []
-        self.updateLayouts()
+        self.refreshTableLayouts()
     }
 }
 
@@ -349,60 +349,60 @@ public enum CatalogCommand: Equatable, Sendable {
     case registerNode(ReplicaID, boot: UInt64)
     case ring(RingCommand)
     /// Partitions are split or merged.
-    case lineage(LineageCommand)
+    case lineage(SplitMergeCommand)
 
     public var encoded: [UInt8] {
         var writer = ByteWriter()
         switch self {
         case .createTable(let record):
-            writer.u8(1)
+            writer.writeU8(1)
             record.encode(into: &writer)
         case .deleteTable(let id, let version, let time):
-            writer.u8(3)
-            writer.varint(id.number)
-            writer.varint(version)
-            writer.u64(time.nanoseconds)
+            writer.writeU8(3)
+            writer.writeVarint(id.number)
+            writer.writeVarint(version)
+            writer.writeU64(time.nanoseconds)
         case .lineage(let command):
-            writer.u8(8)
+            writer.writeU8(8)
             command.encode(into: &writer)
         case .removeSealed(let id):
-            writer.u8(7)
-            writer.varint(id.number)
+            writer.writeU8(7)
+            writer.writeVarint(id.number)
         case .changeTable(let record):
-            writer.u8(4)
+            writer.writeU8(4)
             record.encode(into: &writer)
         case .registerNode(let replica, let boot):
-            writer.u8(5)
-            writer.replica(replica)
-            writer.varint(boot)
+            writer.writeU8(5)
+            writer.writeReplicaID(replica)
+            writer.writeVarint(boot)
         case .ring(let command):
-            writer.u8(20)
+            writer.writeU8(20)
             command.encode(into: &writer)
         case .recreatePartitions(let id, let lost, let version):
-            writer.u8(6)
-            writer.varint(id.number)
-            writer.numbers(lost.map(\.number))
-            writer.varint(version)
+            writer.writeU8(6)
+            writer.writeVarint(id.number)
+            writer.writeVarints(lost.map(\.number))
+            writer.writeVarint(version)
         }
         return writer.bytes
     }
 
     public init(decoding bytes: [UInt8]) throws(DecodingError) {
         var reader = ByteReader(bytes)
-        switch try reader.u8() {
+        switch try reader.readU8() {
         case 1: self = .createTable(try TableRecord(decoding: &reader))
         case 3:
-            let id = TableID(try reader.varint())
-            self = .deleteTable(id, version: try reader.varint(), at: try reader.time())
+            let id = TableID(try reader.readVarint())
+            self = .deleteTable(id, version: try reader.readVarint(), at: try reader.readWallTime())
         case 4: self = .changeTable(try TableRecord(decoding: &reader))
-        case 5: self = .registerNode(try reader.replica(), boot: try reader.varint())
+        case 5: self = .registerNode(try reader.readReplicaID(), boot: try reader.readVarint())
         case 20: self = .ring(try RingCommand(decoding: &reader))
         case 6:
-            let id = TableID(try reader.varint())
-            let lost = try reader.numbers().map { TableID($0) }
-            self = .recreatePartitions(id, lost: lost, version: try reader.varint())
-        case 8: self = .lineage(try LineageCommand(from: &reader))
-        case 7: self = .removeSealed(TableID(try reader.varint()))
+            let id = TableID(try reader.readVarint())
+            let lost = try reader.readVarints().map { TableID($0) }
+            self = .recreatePartitions(id, lost: lost, version: try reader.readVarint())
+        case 8: self = .lineage(try SplitMergeCommand(from: &reader))
+        case 7: self = .removeSealed(TableID(try reader.readVarint()))
         default: throw DecodingError(offset: 0)
         }
     }

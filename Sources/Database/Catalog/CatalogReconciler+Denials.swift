@@ -2,7 +2,7 @@ public import DynamoAPI
 public import Primitives
 
 /// The tables of a region whose replication permission an operator has revoked.
-public enum DeniedTables: Equatable, Sendable {
+public enum ReplicationDeniedTables: Equatable, Sendable {
     case all
     /// The named tables; empty if no permission is revoked.
     case named([String])
@@ -23,36 +23,36 @@ public enum DeniedTables: Equatable, Sendable {
 /// has left.
 extension CatalogReconciler {
     /// Sets the tables that an operator has denied.
-    public mutating func deny(_ tables: DeniedTables) {
+    public mutating func denyReplication(for tables: ReplicationDeniedTables) {
         if tables != self.denied { self.confirmations.clearReconciled() }
         self.denied = tables
     }
 
     /// Sets the tables that are denied because their encryption key is unavailable.
-    public mutating func deny(keyless tables: [TableID]) {
-        if tables != self.keyless { self.confirmations.clearReconciled() }
-        self.keyless = tables
+    public mutating func denyReplication(forKeyless tables: [TableID]) {
+        if tables != self.keylessTables { self.confirmations.clearReconciled() }
+        self.keylessTables = tables
     }
 
     /// Returns the command that starts a table's denial, ends it, or makes it permanent.
-    func reconcileDenial(of table: TableRecord, _ global: GlobalState) -> CatalogCommand? {
+    func reconcileReplicationDenial(of table: TableRecord, global: GlobalTableState) -> CatalogCommand? {
         // After a restart, an unknown permission must not count as granted.
         guard let denied, let own = global[self.region], !own.isLost else { return nil }
         let isDenied =
-            table.isGlobal && (denied.contains(table.name) || self.keyless.contains(table.id))
+            table.isGlobal && (denied.contains(table.name) || self.keylessTables.contains(table.id))
         // A leaving replica's denial ends too, or it would leave without replicating its changes.
         guard own.status == .active || !isDenied else { return nil }
         var next = table
         guard isDenied, own.deniedSince != nil else {
-            next.global?.update(self.region) { $0.deniedSince = isDenied ? self.unskewedTime : nil }
-            return next == table ? nil : self.changeCommand(table, to: next)
+            next.global?.updateReplica(in: self.region) { $0.deniedSince = isDenied ? self.unskewedTime : nil }
+            return next == table ? nil : self.makeChangeCommand(from: table, to: next)
         }
-        guard table.denialTimeLeft(in: self.region, at: self.unskewedTime, self.time) == 0,
-            self.isDenialKnown(of: table, global)
+        guard table.timeUntilPermanentDenial(in: self.region, at: self.unskewedTime, scale: self.time) == 0,
+            self.isDenialKnownToPeer(of: table, global: global)
         else { return nil }
-        guard !table.isWitness(in: self.region) else { return self.deleteCommand(for: table) }
+        guard !table.isWitness(in: self.region) else { return self.makeDeleteCommand(for: table) }
         let id = GlobalTableID(region: self.region, table: table.id, createdAt: self.unskewedTime)
-        next.global = GlobalState(id)
+        next.global = GlobalTableState(id)
         if table.isStrong {
             next.global?.replicas[0].deniedSince = own.deniedSince
             next.global?.replicas[0].isLost = true
@@ -61,7 +61,7 @@ extension CatalogReconciler {
     }
 
     /// Whether a remaining region knows of the denial and will therefore poll this replica.
-    private func isDenialKnown(of table: TableRecord, _ global: GlobalState) -> Bool {
+    private func isDenialKnownToPeer(of table: TableRecord, global: GlobalTableState) -> Bool {
         let others = global.replicas.filter { $0.region != self.region }
         let staying = others.filter { $0.deniedSince == nil }
         let informed = self.confirmations.regions(with: global.version, of: table.id)
@@ -70,7 +70,7 @@ extension CatalogReconciler {
 }
 
 extension TableRecord {
-    /// Whether some replica has no permission: then the record is of format 15.
+    /// Whether any replica's replication permission is revoked, which requires record format 15.
     public var hasDenial: Bool { self.global?.replicas.contains { $0.deniedSince != nil } ?? false }
 
     /// Whether it was the replica of a strong table, and was denied for too long.
@@ -82,17 +82,17 @@ extension TableRecord {
     }
 
     /// How long a region's permission can still be given back; nil while it has it, or is lost.
-    public func denialTimeLeft(in region: RegionID, at now: WallTime, _ time: TimeScale) -> Nanoseconds? {
+    public func timeUntilPermanentDenial(in region: RegionID, at now: WallTime, scale time: TimeScale) -> Nanoseconds? {
         guard let since = self.global?[region]?.deniedSince, !self.isLost else { return nil }
         let passed = now.nanoseconds - min(now.nanoseconds, since.nanoseconds)
-        let span = time.span(of: self.isStrong ? .strongDenial : .denial)
+        let span = time.scaledDuration(of: self.isStrong ? .strongDenial : .denial)
         return span - min(span, passed)
     }
 }
 
 extension Catalog {
     /// Returns the error for a write or strong read of a table that is inaccessible in this region.
-    public func denialError(for operation: Operation) -> ServiceError? {
+    public func replicationDeniedError(for operation: Operation) -> ServiceError? {
         let names: [String] =
             switch operation {
             case .getItem(let read): read.consistentRead ? [read.table] : []
@@ -106,7 +106,7 @@ extension Catalog {
             default: operation.tableNames
             }
         let denied = names.first { name in
-            self.position(named: name).map { self.tables[$0].isInaccessible(in: self.region) }
+            self.tablePosition(named: name).map { self.tables[$0].isInaccessible(in: self.region) }
                 == true
         }
         return denied.map(ServiceError.replicationDenied)

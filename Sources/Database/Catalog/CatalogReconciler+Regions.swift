@@ -5,51 +5,51 @@ public import Primitives
 /// Converges the regions' records of a global table.
 extension CatalogReconciler {
     /// The action to take after merging another region's record of a table.
-    public enum MergeAction {
+    public enum RecordMergeAction {
         case propose(CatalogCommand)
         /// The sender was removed but does not know it, because updates go only to members.
         case sendRecord(TableRecord)
-        /// The sender has nothing that is not here.
+        /// The local record already includes all of the sender's changes.
         case confirm(VersionVector, digest: UInt64)
     }
 
-    public mutating func merge(
+    public mutating func mergeRemoteRecord(
         _ record: TableRecord,
-        _ global: GlobalState,
+        global: GlobalTableState,
         from region: RegionID,
         into table: TableRecord,
-        _ catalog: Catalog
-    ) -> MergeAction {
-        self.recordVersion(global.version, digest: record.sharedDigest, of: table, in: region)
+        catalog: Catalog
+    ) -> RecordMergeAction {
+        self.recordConfirmedVersion(global.version, digest: record.sharedDigest, of: table, in: region)
         var next = table.merged(with: record)
         guard next != table, let merged = next.global else {
             guard table.global?[region] != nil else { return .sendRecord(table.shared) }
             return .confirm(table.global?.version ?? global.version, digest: table.sharedDigest)
         }
-        if self.delay > 0 { next.retainCapacity(of: table, in: self.region) }
+        if self.delay > 0 { next.keepPreviousCapacity(of: table, in: self.region) }
         if let kept = self.resumingDisassociation(of: table, in: next) ?? self.revertingProtectedDeletion(of: next) {
-            return .propose(self.changeCommand(next, to: kept))
+            return .propose(self.makeChangeCommand(from: next, to: kept))
         }
         // If the backfill source is gone, the next pass selects another.
-        guard !merged.isOrphaned(self.region, by: self.former) else {
+        guard !merged.hasLostBackfillSource(self.region, among: self.formerRegions) else {
             return .propose(.changeTable(next))
         }
         // What follows for this region is a change of its own, made in the same command.
-        let step = merged.nextStep(
+        let step = merged.nextMembershipStep(
             in: self.region,
             informed: [],
             filled: [],
             complete: [],
             isReady: next.status != .creating && next.options.globals.allSatisfy(\.isAdded)
-                && !next.mustRejoin(in: self.region) && self.hasLeaders(table, catalog)
+                && !next.needsNewBackfill(in: self.region) && self.allPartitionsHaveLeaders(of: table, in: catalog)
         )
         switch step {
         case .wait: return .propose(.changeTable(next))
-        case .leave: return .propose(self.deleteCommand(for: table))
+        case .leave: return .propose(self.makeDeleteCommand(for: table))
         case .change(let own):
             let before = next
             next.global = own
-            return .propose(self.changeCommand(before, to: next))
+            return .propose(self.makeChangeCommand(from: before, to: next))
         }
     }
 
@@ -66,19 +66,19 @@ extension CatalogReconciler {
     }
 
     /// Records that another region has a version of the named table.
-    public mutating func handleConfirmation(
+    public mutating func handleVersionAck(
         _ version: VersionVector,
         digest: UInt64,
         of name: String,
-        _ id: GlobalTableID,
+        id: GlobalTableID,
         in region: RegionID,
-        _ catalog: Catalog
+        catalog: Catalog
     ) {
-        guard let table = catalog.table(named: name, id) ?? catalog.table(named: name) else {
+        guard let table = catalog.table(named: name, globalID: id) ?? catalog.table(named: name) else {
             return
         }
         if table.global?.id == id {
-            self.recordVersion(version, digest: digest, of: table, in: region)
+            self.recordConfirmedVersion(version, digest: digest, of: table, in: region)
         } else if catalog.bug == .namesakeConfirmed {
             // As late as where the changes of each table are counted from one on.
             let late = VersionVector(HybridTimestamp(time: .max, region: self.region))
@@ -88,22 +88,22 @@ extension CatalogReconciler {
 
     /// Removes a region that reports having no replica, if its entry still has the timestamp
     /// `listed`.
-    public func handleWithdrawal(
+    public func removeAbsentReplica(
         _ region: RegionID,
         listed: HybridTimestamp,
         from name: String,
-        _ id: GlobalTableID,
-        _ catalog: Catalog
+        id: GlobalTableID,
+        catalog: Catalog
     ) -> CatalogCommand? {
         // Ignore a late response if the replica's entry has changed since.
-        guard let table = catalog.table(named: name, id), let global = table.global,
+        guard let table = catalog.table(named: name, globalID: id), let global = table.global,
             global[region] != nil, global.timestamp(of: .replica(region)) == listed
         else { return nil }
         var next = table
-        next.global?.remove(region)
+        next.global?.removeRegion(region)
         if global.status(of: region) == .active || global[region]?.deniedSince != nil {
             next.global?.requestRepair()
         }
-        return self.changeCommand(table, to: next)
+        return self.makeChangeCommand(from: table, to: next)
     }
 }

@@ -16,49 +16,49 @@ public struct CatalogReconciler {
     }
 
     /// A part of a table or index in a transitional state.
-    struct Transition: Hashable {
-        enum Part: UInt8, CaseIterable { case table, index, timeToLive, capacity, archive }
+    struct StatusTransition: Hashable {
+        enum Subject: UInt8, CaseIterable { case table, index, timeToLive, capacity, archive }
 
         var id: TableID
-        var part: Part
+        var part: Subject
     }
 
     let region: RegionID
     /// Regions that are not in the cluster any more.
-    public var former: [RegionID]
+    public var formerRegions: [RegionID]
     /// The time that tables and indexes spend in transitional states.
     public var delay: Nanoseconds
     /// The retention period of a disabled stream.
-    public var streamsKeptFor: Nanoseconds
+    public var streamRetention: Nanoseconds
     public var time = TimeScale.real
     /// The denied tables, or nil until the operator's setting arrives.
-    var denied: DeniedTables?
+    var denied: ReplicationDeniedTables?
     /// Global tables that are without their key here.
-    var keyless: [TableID] = []
+    var keylessTables: [TableID] = []
     /// The time without injected clock skew, used for denials.
     public var unskewedTime = WallTime(nanoseconds: 0)
     private(set) var now = Instant.zero
     private var wall = WallTime(nanoseconds: 0)
 
     /// The versions of global tables that other regions have confirmed.
-    var confirmations = ConfirmedVersions()
+    var confirmations = ConfirmedTableVersions()
     /// The readiness of tables and indexes being created.
     var readiness = PartitionReadiness()
     /// Partition progress on joining or leaving regions and on starting streams and exports.
-    private var reports: [TableID: [PartitionReport]] = [:]
+    private var reports: [TableID: [PartitionProgressReport]] = [:]
     /// The start time of each transition.
-    private var transitionStarts: [Transition: Instant] = [:]
+    private var transitionStarts: [StatusTransition: Instant] = [:]
 
     public init(
         region: RegionID,
-        former: [RegionID],
+        formerRegions: [RegionID],
         delay: Nanoseconds,
-        streamsKeptFor: Nanoseconds
+        streamRetention: Nanoseconds
     ) {
         self.region = region
-        self.former = former
+        self.formerRegions = formerRegions
         self.delay = delay
-        self.streamsKeptFor = streamsKeptFor
+        self.streamRetention = streamRetention
     }
 
     public mutating func setTime(now: Instant, wall: WallTime) {
@@ -68,44 +68,44 @@ public struct CatalogReconciler {
 
     // MARK: Reports
 
-    /// The tables and indexes of which this remembers something.
+    /// The tables and indexes for which the reconciler holds state.
     public var trackedTables: Set<TableID> {
         Set(self.readiness.tables).union(self.reports.keys)
             .union(self.transitionStarts.keys.map(\.id)).union(self.confirmations.tables)
     }
 
     /// Drops all state of a removed table or index.
-    public mutating func forget(_ id: TableID) {
-        self.confirmations.forget(id)
+    public mutating func removeState(of id: TableID) {
+        self.confirmations.removeTable(id)
         self.reports[id] = nil
-        self.readiness.forget(id)
-        for part in Transition.Part.allCases { self.endTransition(id, part) }
+        self.readiness.removeTable(id)
+        for part in StatusTransition.Subject.allCases { self.clearTransitionTimer(id, part: part) }
     }
 
-    public mutating func recordReport(_ report: PartitionReport, of table: TableID) {
+    public mutating func recordReport(_ report: PartitionProgressReport, of table: TableID) {
         guard self.reports[table]?.contains(report) != true else { return }
         self.reports[table, default: []].append(report)
     }
 
     /// Whether this node received a report while it led the catalog.
-    public func hasReport(_ report: PartitionReport, of table: TableID) -> Bool {
+    public func hasReport(_ report: PartitionProgressReport, of table: TableID) -> Bool {
         self.reports[table]?.contains(report) == true
     }
 
     /// Records that a partition is ready for a table or global index.
     ///
     /// - Returns: whether this was not yet known.
-    public mutating func recordReady(_ partition: PartitionID, for id: TableID) -> Bool {
+    public mutating func recordPartitionReady(_ partition: PartitionID, for id: TableID) -> Bool {
         self.readiness.recordReady(partition, for: id, now: self.now)
     }
 
     /// Records a node's report that its replica of a partition cannot yield a leader.
-    public mutating func recordLost(_ partition: PartitionID, of id: TableID, by node: NodeID) {
-        self.readiness.recordLost(partition, of: id, by: node, now: self.now)
+    public mutating func recordReplicaLost(_ partition: PartitionID, of id: TableID, by node: NodeID) {
+        self.readiness.recordReplicaLost(partition, of: id, by: node, now: self.now)
     }
 
-    /// Another region has a version of a table.
-    public mutating func recordVersion(
+    /// Records that another region has a version of a table.
+    public mutating func recordConfirmedVersion(
         _ version: VersionVector,
         digest: UInt64,
         of table: TableRecord,
@@ -118,7 +118,7 @@ public struct CatalogReconciler {
     }
 
     /// Whether every other replica has confirmed this version of the table's global state.
-    public func isKnownEverywhere(_ table: TableRecord) -> Bool {
+    public func isConfirmedByAllRegions(_ table: TableRecord) -> Bool {
         guard let global = table.global else { return true }
         let informed = self.confirmations.regions(with: global.version, of: table.id)
         return global.replicas.allSatisfy {
@@ -127,27 +127,27 @@ public struct CatalogReconciler {
     }
 
     /// Returns the regions for which every partition of the table has reported `progress`.
-    func regions(
-        _ progress: PartitionReport.Progress,
+    func regionsWithProgress(
+        _ progress: PartitionProgressReport.Progress,
         of table: TableID,
-        _ global: GlobalState,
-        _ catalog: Catalog
+        global: GlobalTableState,
+        in catalog: Catalog
     ) -> [RegionID] {
         let reports = self.reports[table] ?? []
         var partitions = catalog.partitions(of: table)
         if progress == .passedOn {
             // Do not wait for lost partitions.
             partitions = catalog.partitionsWithWrites(of: table).filter {
-                !self.readiness.isPermanentlyLost(table, $0, now: self.now)
+                !self.readiness.isPermanentlyLost(table, partition: $0, now: self.now)
             }
         }
         let boundary = progress == .passedOn ? global.drainBoundary(of: self.region) : nil
         return global.destinations.filter { replica in
             partitions.allSatisfy { partition in
                 let drained = boundary.map {
-                    PartitionReport(partition.id, drainedTo: replica, at: $0)
+                    PartitionProgressReport(partition.id, drainedTo: replica, at: $0)
                 }
-                return reports.contains(drained ?? PartitionReport(progress, partition.id, replica))
+                return reports.contains(drained ?? PartitionProgressReport(progress, partition.id, replica))
             }
         }.map(\.region)
     }
@@ -161,11 +161,11 @@ public struct CatalogReconciler {
     ///
     /// An index takes twice as long: DynamoDB allocates it while the table is UPDATING and
     /// backfills it afterwards.
-    mutating func isDue(_ id: TableID, _ part: Transition.Part) -> Bool {
+    mutating func isTransitionDue(_ id: TableID, part: StatusTransition.Subject) -> Bool {
         let delay =
             part == .archive ? Self.archiveTimeout : part == .index ? 2 * self.delay : self.delay
         guard delay > 0 else { return true }
-        let transition = Transition(id: id, part: part)
+        let transition = StatusTransition(id: id, part: part)
         guard let since = self.transitionStarts[transition] else {
             self.transitionStarts[transition] = self.now
             return false
@@ -177,37 +177,37 @@ public struct CatalogReconciler {
     private static let archiveTimeout: Nanoseconds = .seconds(10)
 
     /// Whether a table that is being deleted has been so for long enough, and is archived.
-    private mutating func canRemove(_ table: TableRecord, _ catalog: Catalog) -> Bool {
-        let isDue = self.isDue(table.id, .table)
+    private mutating func canRemoveTable(_ table: TableRecord, in catalog: Catalog) -> Bool {
+        let isDue = self.isTransitionDue(table.id, part: .table)
         guard table.awaitsArchive(in: self.region) else { return isDue }
         let writers = catalog.partitionsWithWrites(of: table.id)
-        let isArchived = self.isReported(.archived, of: table.id, at: table.createdAt, by: writers)
-        return (isArchived || self.isDue(table.id, .archive)) && isDue
+        let isArchived = self.isProgressReported(.archived, of: table.id, at: table.createdAt, by: writers)
+        return (isArchived || self.isTransitionDue(table.id, part: .archive)) && isDue
     }
 
     /// Whether the table and its indexes are fully loaded.
-    private func isLoaded(_ table: TableRecord, _ catalog: Catalog) -> Bool {
+    private func isTableLoaded(_ table: TableRecord, in catalog: Catalog) -> Bool {
         guard let load = table.options.load else { return true }
         let partitions = catalog.partitions(of: table.id)
         return load.isFilled
-            && self.isReported(.indexed, of: table.id, at: table.createdAt, by: partitions)
+            && self.isProgressReported(.indexed, of: table.id, at: table.createdAt, by: partitions)
     }
 
     /// Whether all `partitions` have reported `progress` for the operation that began at `time`.
-    private func isReported(
-        _ progress: PartitionReport.Progress,
+    private func isProgressReported(
+        _ progress: PartitionProgressReport.Progress,
         of table: TableID,
         at time: WallTime,
         by partitions: [PlacedPartition]
     ) -> Bool {
         let reports = self.reports[table] ?? []
         return partitions.allSatisfy {
-            reports.contains(PartitionReport(progress, $0.id, in: self.region, at: time))
+            reports.contains(PartitionProgressReport(progress, $0.id, in: self.region, at: time))
         }
     }
 
-    private mutating func endTransition(_ id: TableID, _ part: Transition.Part) {
-        if !self.transitionStarts.isEmpty { self.transitionStarts[Transition(id: id, part: part)] = nil }
+    private mutating func clearTransitionTimer(_ id: TableID, part: StatusTransition.Subject) {
+        if !self.transitionStarts.isEmpty { self.transitionStarts[StatusTransition(id: id, part: part)] = nil }
     }
 
     /// Clears the reports and timers of completed transitions, so that later ones start from zero.
@@ -219,7 +219,7 @@ public struct CatalogReconciler {
         if !table.isStrong { self.reports[table.id]?.removeAll { $0.progress == .occupied } }
         if !table.awaitsArchive(in: self.region) {
             self.reports[table.id]?.removeAll { $0.progress == .archived }
-            self.endTransition(table.id, .archive)
+            self.clearTransitionTimer(table.id, part: .archive)
         }
         if !table.awaitsShards {
             self.reports[table.id]?.removeAll {
@@ -227,16 +227,16 @@ public struct CatalogReconciler {
             }
         }
         guard !self.transitionStarts.isEmpty else { return }
-        if table.status == .active { self.endTransition(table.id, .table) }
+        if table.status == .active { self.clearTransitionTimer(table.id, part: .table) }
         switch table.options.timeToLive?.status {
-        case .enabled, .disabled, nil: self.endTransition(table.id, .timeToLive)
+        case .enabled, .disabled, nil: self.clearTransitionTimer(table.id, part: .timeToLive)
         case .enabling, .disabling: break
         }
         for index in table.options.globals where index.status == .active {
-            self.endTransition(index.id, .index)
+            self.clearTransitionTimer(index.id, part: .index)
         }
         for holder in table.capacityOwners where table[holder].state.former == nil {
-            self.endTransition(table.id(of: holder), .capacity)
+            self.clearTransitionTimer(table.tableOrIndexID(of: holder), part: .capacity)
         }
     }
 
@@ -256,24 +256,24 @@ public struct CatalogReconciler {
             steps += self.nextSteps(for: catalog.tables[position], in: catalog)
         }
         guard !onlyGlobalTables else { return steps }
-        for table in catalog.sealedTables
-        where table.formerStreams(at: self.wall, keptFor: self.streamsKeptFor).isEmpty {
+        for table in catalog.deletedTables
+        where table.disabledStreams(at: self.wall, retention: self.streamRetention).isEmpty {
             steps.append(.propose(.removeSealed(table.id)))
         }
         return steps
     }
 
-    /// Moves one table on, by one change at most.
+    /// Returns one table's next steps, which include at most one catalog command.
     public mutating func nextSteps(for table: TableRecord, in catalog: Catalog) -> [Step] {
         if table.status == .deleting, !table.isGlobal {
-            return self.canRemove(table, catalog) ? [.propose(self.deleteCommand(for: table))] : []
+            return self.canRemoveTable(table, in: catalog) ? [.propose(self.makeDeleteCommand(for: table))] : []
         }
-        let lost = self.lostDuringCreation(of: table, catalog)
+        let lost = self.idsLostDuringCreation(of: table, in: catalog)
         guard lost.isEmpty else {
             return [.propose(.recreatePartitions(table.id, lost: lost, version: table.version))]
         }
         var next = table
-        if table.status == .creating, self.isCreationComplete(table, catalog), self.isLoaded(table, catalog) {
+        if table.status == .creating, self.isCreationComplete(table, in: catalog), self.isTableLoaded(table, in: catalog) {
             next.status = .active
             next.options.load = nil
             for slot in next.options.globals.indices
@@ -281,17 +281,17 @@ public struct CatalogReconciler {
                 next.options.globals[slot].status = .active
             }
         }
-        self.advanceIndexes(of: &next, catalog)
-        self.advanceOptions(of: &next)
-        self.advanceShards(of: &next, catalog)
+        self.completeIndexChanges(of: &next, in: catalog)
+        self.completeOptionChanges(of: &next)
+        self.activateReadyStreams(of: &next, in: catalog)
         guard let global = table.global else {
-            return next == table ? [] : [.propose(self.changeCommand(table, to: next))]
+            return next == table ? [] : [.propose(self.makeChangeCommand(from: table, to: next))]
         }
-        if self.endStrongIfNeeded(&next, global) || self.rejoinIfNeeded(&next, global, catalog) {
-            return [.propose(self.changeCommand(table, to: next))]
+        if self.endMRSCIfNeeded(&next, global: global) || self.rejoinRegionIfNeeded(&next, global: global, in: catalog) {
+            return [.propose(self.makeChangeCommand(from: table, to: next))]
         }
-        if let command = self.reconcileDenial(of: table, global) { return [.propose(command)] }
-        if let command = self.reconcileDisassociation(of: table, global, catalog) {
+        if let command = self.reconcileReplicationDenial(of: table, global: global) { return [.propose(command)] }
+        if let command = self.reconcileDisassociation(of: table, global: global, in: catalog) {
             return [.propose(command)]
         }
         let informed = self.confirmations.regions(with: global.version, of: table.id)
@@ -304,13 +304,13 @@ public struct CatalogReconciler {
                 && (!informed.contains($0.region) || $0.status == .deleting
                     || $0.deniedSince != nil || $0.disassociation != nil || $0.region == source)
         }.map { Step.sendRecord($0.region, table) }
-        let step = global.nextStep(
+        let step = global.nextMembershipStep(
             in: self.region,
             informed: informed,
-            filled: self.regions(.filled, of: table.id, global, catalog),
-            complete: self.regions(.passedOn, of: table.id, global, catalog),
-            isReady: next.status != .creating && self.hasLeaders(table, catalog)
-                && self.isIndexed(table, global, catalog)
+            filled: self.regionsWithProgress(.filled, of: table.id, global: global, in: catalog),
+            complete: self.regionsWithProgress(.passedOn, of: table.id, global: global, in: catalog),
+            isReady: next.status != .creating && self.allPartitionsHaveLeaders(of: table, in: catalog)
+                && self.areIndexesCaughtUp(of: table, global: global, in: catalog)
         )
         switch step {
         case .wait:
@@ -322,24 +322,26 @@ public struct CatalogReconciler {
             }
         case .leave:
             return steps
-                + (self.canRemove(table, catalog) ? [.propose(self.deleteCommand(for: table))] : [])
+                + (self.canRemoveTable(table, in: catalog) ? [.propose(self.makeDeleteCommand(for: table))] : [])
         case .change(let changed): next.global = changed
         }
-        if next != table { steps.append(.propose(self.changeCommand(table, to: next))) }
+        if next != table { steps.append(.propose(self.makeChangeCommand(from: table, to: next))) }
         return steps
     }
 
-    func deleteCommand(for table: TableRecord) -> CatalogCommand {
+    func makeDeleteCommand(for table: TableRecord) -> CatalogCommand {
         .deleteTable(table.id, version: table.version, at: self.wall)
     }
 
-    func changeCommand(_ table: TableRecord, to next: TableRecord) -> CatalogCommand {
-        .changeTable(next.timestamped(asChangeOf: table, by: self.region, at: self.wall))
+    func makeChangeCommand(from table: TableRecord, to next: TableRecord) -> CatalogCommand {
+        .changeTable(next.timestampingChanges(from: table, by: self.region, at: self.wall))
     }
 
-    /// Whether a strong table is left to this region alone, or cannot become one after all.
-    private func endStrongIfNeeded(_ next: inout TableRecord, _ global: GlobalState) -> Bool {
-        guard global.strong != nil, next.serves(in: self.region) else { return false }
+    /// Ends strong consistency if only this region remains or the table turns out to have items.
+    ///
+    /// - Returns: whether `next` changed.
+    private func endMRSCIfNeeded(_ next: inout TableRecord, global: GlobalTableState) -> Bool {
+        guard global.strong != nil, next.isServing(in: self.region) else { return false }
         if global.replicas.count == 1 {
             next.global = nil
             return true
@@ -347,7 +349,7 @@ public struct CatalogReconciler {
         let isOccupied = self.reports[next.id]?.contains {
             $0.progress == .occupied && $0.joined.time == global.id.sharedLog
         }
-        guard isOccupied == true, !global.isSoleSurvivor(self.region) else { return false }
+        guard isOccupied == true, !global.isOnlyRemainingReplica(self.region) else { return false }
         next.global?.removeAllReplicas(except: self.region)
         return true
     }
@@ -356,80 +358,80 @@ public struct CatalogReconciler {
     /// survivor.
     ///
     /// Nothing else removes regions from a strong table that has served.
-    public func soleSurvivorCommand(of table: TableRecord, by report: PartitionReport) -> CatalogCommand? {
-        guard let global = table.global, table.isStrong, !global.isSoleSurvivor(self.region),
+    public func makeDropPeersCommand(of table: TableRecord, by report: PartitionProgressReport) -> CatalogCommand? {
+        guard let global = table.global, table.isStrong, !global.isOnlyRemainingReplica(self.region),
             report.joined.time == global.id.sharedLog
         else { return nil }
         var next = table
         next.global?.removeAllReplicas(except: self.region)
-        return self.changeCommand(table, to: next)
+        return self.makeChangeCommand(from: table, to: next)
     }
 
     /// Makes a region rejoin, or drops a former region, and returns whether it did either.
-    private mutating func rejoinIfNeeded(
+    private mutating func rejoinRegionIfNeeded(
         _ next: inout TableRecord,
-        _ global: GlobalState,
-        _ catalog: Catalog
+        global: GlobalTableState,
+        in catalog: Catalog
     ) -> Bool {
         // A region removed from the cluster never reports that it has left.
-        guard !self.former.contains(where: { global[$0] != nil }),
-            !global.isOrphaned(self.region, by: self.former)
+        guard !self.formerRegions.contains(where: { global[$0] != nil }),
+            !global.hasLostBackfillSource(self.region, among: self.formerRegions)
         else {
-            next.global?.removeFormerRegions(self.former, in: self.region, at: self.wall)
+            next.global?.removeFormerRegions(self.formerRegions, in: self.region, at: self.wall)
             return true
         }
-        if next.mustRejoin(in: self.region) {
-            next.global?.rejoin(self.region, by: self.region, at: self.wall)
+        if next.needsNewBackfill(in: self.region) {
+            next.global?.restartBackfill(of: self.region, by: self.region, at: self.wall)
             return true
         }
-        guard let region = self.regionNeedingNewSource(of: next.id, global, catalog) else { return false }
-        next.global?.rejoin(region, by: self.region, at: self.wall, avoiding: self.region)
+        guard let region = self.regionWithStuckBackfill(of: next.id, global: global, in: catalog) else { return false }
+        next.global?.restartBackfill(of: region, by: self.region, at: self.wall, avoiding: self.region)
         return true
     }
 
     /// Completes the due transitions of a table's status, capacity and time to live.
-    private mutating func advanceOptions(of table: inout TableRecord) {
-        if table.status == .updating, self.isDue(table.id, .table) { table.status = .active }
+    private mutating func completeOptionChanges(of table: inout TableRecord) {
+        if table.status == .updating, self.isTransitionDue(table.id, part: .table) { table.status = .active }
         for holder in table.capacityOwners where table[holder].state.former != nil {
-            guard self.isDue(table.id(of: holder), .capacity), table.status != .updating else {
+            guard self.isTransitionDue(table.tableOrIndexID(of: holder), part: .capacity), table.status != .updating else {
                 continue
             }
             table[holder].state.former = nil
         }
         switch table.options.timeToLive?.status {
-        case .enabling where self.isDue(table.id, .timeToLive):
+        case .enabling where self.isTransitionDue(table.id, part: .timeToLive):
             table.options.timeToLive?.status = .enabled
-        case .disabling where self.isDue(table.id, .timeToLive): table.options.timeToLive = nil
+        case .disabling where self.isTransitionDue(table.id, part: .timeToLive): table.options.timeToLive = nil
         case .enabling, .disabling, .enabled, .disabled, nil: break
         }
     }
 
-    /// A stream or an export has begun once no partition can take a write and leave it out.
-    private func advanceShards(of table: inout TableRecord, _ catalog: Catalog) {
+    /// Activates a stream or Kinesis export once every partition records its writes for it.
+    private func activateReadyStreams(of table: inout TableRecord, in catalog: Catalog) {
         let (id, partitions) = (table.id, catalog.partitions(of: table.id))
-        func isKept(_ progress: PartitionReport.Progress, since time: WallTime) -> Bool {
-            self.isReported(progress, of: id, at: time, by: partitions)
+        func allPartitionsReported(_ progress: PartitionProgressReport.Progress, since time: WallTime) -> Bool {
+            self.isProgressReported(progress, of: id, at: time, by: partitions)
         }
-        if table.openingStream.map({ isKept(.streamed, since: $0.enabledAt) }) != false {
+        if table.openingStream.map({ allPartitionsReported(.streamed, since: $0.enabledAt) }) != false {
             table.options.isStreamOpening = false
         }
         if let slot = table.options.kinesis.firstIndex(where: { $0.status == .enabling }),
-            isKept(.exported, since: table.options.kinesis[slot].enabledAt)
+            allPartitionsReported(.exported, since: table.options.kinesis[slot].enabledAt)
         {
             table.options.kinesis[slot].status = .active
         }
     }
 
     /// Activates or removes the indexes whose transitions are due.
-    private mutating func advanceIndexes(of table: inout TableRecord, _ catalog: Catalog) {
+    private mutating func completeIndexChanges(of table: inout TableRecord, in catalog: Catalog) {
         guard table.status != .creating, table.status != .deleting else { return }
         for index in table.options.globals {
             switch index.status {
             case .active: continue
-            case .creating where !self.isBackfilled(index, of: table, catalog): continue
+            case .creating where !self.isIndexBackfilled(index, of: table, in: catalog): continue
             case .creating, .updating, .deleting: break
             }
-            guard self.isDue(index.id, .index),
+            guard self.isTransitionDue(index.id, part: .index),
                 let slot = table.options.globals.firstIndex(where: { $0.id == index.id })
             else { continue }
             if index.status == .deleting {

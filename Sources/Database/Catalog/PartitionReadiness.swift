@@ -14,14 +14,14 @@ struct PartitionReadiness {
         var checkedAt: Instant
     }
 
-    private struct LossReport {
+    private struct ReplicaLossReport {
         var partition: PartitionID
         var node: NodeID
         var receivedAt: Instant
     }
 
     private var statuses: [TableID: [ReportState]] = [:]
-    private var losses: [TableID: [LossReport]] = [:]
+    private var losses: [TableID: [ReplicaLossReport]] = [:]
 
     /// The tables and indexes that have reports.
     var tables: [TableID] { Array(self.statuses.keys) + Array(self.losses.keys) }
@@ -30,60 +30,60 @@ struct PartitionReadiness {
     ///
     /// - Returns: whether there was no fresh report before.
     mutating func recordReady(_ partition: PartitionID, for id: TableID, now: Instant) -> Bool {
-        let index = self.statusIndex(of: partition, in: id, now: now)
+        let index = self.findOrAddStatus(of: partition, in: id, now: now)
         let before = self.statuses[id]![index].receivedAt
         self.statuses[id]![index].receivedAt = now
-        return !Self.isFresh(before, now: now)
+        return !Self.isReportFresh(before, now: now)
     }
 
     /// Whether all these partitions are ready; without a time, whether each was at some time.
-    func isReady(_ id: TableID, _ partitions: [PlacedPartition], now: Instant?) -> Bool {
+    func isReady(_ id: TableID, partitions: [PlacedPartition], now: Instant?) -> Bool {
         let statuses = self.statuses[id] ?? []
         return partitions.allSatisfy { partition in
             statuses.contains { status in
                 status.partition == partition.id && status.receivedAt != nil
-                    && now.map { Self.isFresh(status.receivedAt, now: $0) } != false
+                    && now.map { Self.isReportFresh(status.receivedAt, now: $0) } != false
             }
         }
     }
 
     /// Whether a continuously polled partition has not reported within the timeout, and so has no
     /// leader.
-    mutating func isSilent(_ id: TableID, _ partition: PartitionID, now: Instant) -> Bool {
-        let index = self.statusIndex(of: partition, in: id, now: now)
+    mutating func hasReportTimedOut(_ id: TableID, partition: PartitionID, now: Instant) -> Bool {
+        let index = self.findOrAddStatus(of: partition, in: id, now: now)
         let status = self.statuses[id]![index]
-        let hasPaused = !Self.isFresh(status.checkedAt, now: now)
+        let hasPaused = !Self.isReportFresh(status.checkedAt, now: now)
         if hasPaused { self.statuses[id]![index].awaitedSince = now }
         self.statuses[id]![index].checkedAt = now
-        return !hasPaused && !Self.isFresh(status.awaitedSince, now: now)
-            && !Self.isFresh(status.receivedAt, now: now)
+        return !hasPaused && !Self.isReportFresh(status.awaitedSince, now: now)
+            && !Self.isReportFresh(status.receivedAt, now: now)
     }
 
     /// Records a node's report that its replica of a partition cannot yield a leader.
-    mutating func recordLost(
+    mutating func recordReplicaLost(
         _ partition: PartitionID,
         of id: TableID,
         by node: NodeID,
         now: Instant
     ) {
         self.losses[id, default: []].removeAll { $0.partition == partition && $0.node == node }
-        self.losses[id]!.append(LossReport(partition: partition, node: node, receivedAt: now))
+        self.losses[id]!.append(ReplicaLossReport(partition: partition, node: node, receivedAt: now))
     }
 
     /// Whether every replica's node reports the partition as lost.
     ///
     /// A leader would need a majority of a configuration that one of them knows.
-    func isPermanentlyLost(_ id: TableID, _ partition: PlacedPartition, now: Instant) -> Bool {
+    func isPermanentlyLost(_ id: TableID, partition: PlacedPartition, now: Instant) -> Bool {
         guard let losses = self.losses[id] else { return false }
         return partition.replicas.allSatisfy { replica in
             losses.contains {
                 $0.partition == partition.id && $0.node == replica.node
-                    && Self.isFresh($0.receivedAt, now: now)
+                    && Self.isReportFresh($0.receivedAt, now: now)
             }
         }
     }
 
-    mutating func forget(_ id: TableID) {
+    mutating func removeTable(_ id: TableID) {
         self.statuses[id] = nil
         self.losses[id] = nil
     }
@@ -91,11 +91,11 @@ struct PartitionReadiness {
     /// The lifetime of a report; a partition that is silent for longer has no leader.
     private static let reportTimeout: Nanoseconds = .seconds(2)
 
-    private static func isFresh(_ time: Instant?, now: Instant) -> Bool {
+    private static func isReportFresh(_ time: Instant?, now: Instant) -> Bool {
         time.map { now.since($0) <= Self.reportTimeout } == true
     }
 
-    private mutating func statusIndex(of partition: PartitionID, in id: TableID, now: Instant) -> Int {
+    private mutating func findOrAddStatus(of partition: PartitionID, in id: TableID, now: Instant) -> Int {
         if let index = self.statuses[id]?.firstIndex(where: { $0.partition == partition }) {
             return index
         }

@@ -2,7 +2,7 @@ public import DynamoAPI
 public import Primitives
 
 /// The table class of one replica that has, or had, a `TableClassOverride`.
-struct ClassOverride: Equatable, Sendable {
+struct TableClassOverride: Equatable, Sendable {
     var region: RegionID
     var tableClass: TableClass
     /// When the replica's class last changed; each replica has its own limit on changes.
@@ -16,11 +16,11 @@ extension TableRecord {
     }
 
     /// Returns when the class of a region's replica changed, oldest first.
-    func classChanges(in region: RegionID) -> [WallTime] {
+    func tableClassChangeTimes(in region: RegionID) -> [WallTime] {
         self[classOverride: region]?.changes ?? self.options.classChanges
     }
 
-    subscript(classOverride region: RegionID) -> ClassOverride? {
+    subscript(classOverride region: RegionID) -> TableClassOverride? {
         get { self.options.classOverrides.first { $0.region == region } }
         set {
             self.options.classOverrides.removeAll { $0.region == region }
@@ -35,7 +35,7 @@ extension TableRecord {
 ///
 /// The section is also present if a replica lifts its table's on-demand read limit. That override
 /// is stored as zero in the capacity state, which an older node would take for a limit.
-enum ReplicaOverridesSection: RecordSection {
+enum ReplicaOverridesSection: TableRecordSection {
     static let tag: UInt8 = 1
 
     static func isUsed(by table: TableRecord) -> Bool {
@@ -44,21 +44,21 @@ enum ReplicaOverridesSection: RecordSection {
     }
 
     static func encode(_ table: TableRecord, into writer: inout ByteWriter) {
-        writer.list(table.options.classOverrides) { writer, override in
-            writer.u8(override.region.rank)
-            writer.u8(override.tableClass.rawValue)
-            writer.list(override.changes) { $0.u64($1.nanoseconds) }
+        writer.writeList(table.options.classOverrides) { writer, override in
+            writer.writeU8(override.region.rank)
+            writer.writeU8(override.tableClass.rawValue)
+            writer.writeList(override.changes) { $0.writeU64($1.nanoseconds) }
         }
     }
 
     static func decode(from reader: inout ByteReader, into table: inout TableRecord)
         throws(DecodingError)
     {
-        table.options.classOverrides = try reader.list { reader throws(DecodingError) in
-            ClassOverride(
-                region: RegionID(try reader.u8()),
-                tableClass: try reader.enumCase(),
-                changes: try reader.times()
+        table.options.classOverrides = try reader.readList { reader throws(DecodingError) in
+            TableClassOverride(
+                region: RegionID(try reader.readU8()),
+                tableClass: try reader.readEnum(),
+                changes: try reader.readTimes()
             )
         }
     }

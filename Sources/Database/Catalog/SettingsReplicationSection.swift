@@ -2,19 +2,19 @@ import DynamoAPI
 import Primitives
 
 /// Stores the `GlobalTableSettingsReplicationMode` that a request gave a single-Region table.
-enum SettingsReplicationSection: RecordSection {
+enum SettingsReplicationSection: TableRecordSection {
     static let tag: UInt8 = 6
 
     static func isUsed(by table: TableRecord) -> Bool { table.options.settingsReplication != nil }
 
     static func encode(_ table: TableRecord, into writer: inout ByteWriter) {
-        writer.u8(table.options.settingsReplication!.rawValue)
+        writer.writeU8(table.options.settingsReplication!.rawValue)
     }
 
     static func decode(from reader: inout ByteReader, into table: inout TableRecord)
         throws(DecodingError)
     {
-        let mode: SettingsReplicationMode = try reader.enumCase()
+        let mode: SettingsReplicationMode = try reader.readEnum()
         table.options.settingsReplication = mode
     }
 }
@@ -26,7 +26,7 @@ extension TableRecord {
         if !self.isGlobal, request.replicas.isEmpty {
             self.options.settingsReplication = mode
         } else if mode != .enabledWithOverrides {
-            throw .invalid(
+            throw .invalidParameter(
                 "GlobalTableSettingsReplicationMode of a table with replicas in the same account "
                     + "must be ENABLED_WITH_OVERRIDES"
             )

@@ -27,19 +27,19 @@ extension TableOptions {
 extension TableRecord {
     /// Returns the current or former stream with this label, even if its records have expired.
     public func stream(labeled label: String) -> StreamDescription? {
-        self.allStreams.first { TimestampFormat.label($0.enabledAt) == label }
+        self.allStreams.first { TimestampFormat.formatStreamLabel($0.enabledAt) == label }
     }
 }
 
 /// Stores the policies of a table's streams.
-enum StreamPolicySection: RecordSection {
+enum StreamPolicySection: TableRecordSection {
     static let tag: UInt8 = 4
 
     static func isUsed(by table: TableRecord) -> Bool { !table.options.streamPolicies.isEmpty }
 
     static func encode(_ table: TableRecord, into writer: inout ByteWriter) {
-        writer.list(table.options.streamPolicies) { writer, entry in
-            writer.u64(entry.stream.nanoseconds)
+        writer.writeList(table.options.streamPolicies) { writer, entry in
+            writer.writeU64(entry.stream.nanoseconds)
             entry.policy.encode(into: &writer)
         }
     }
@@ -47,8 +47,8 @@ enum StreamPolicySection: RecordSection {
     static func decode(from reader: inout ByteReader, into table: inout TableRecord)
         throws(DecodingError)
     {
-        table.options.streamPolicies = try reader.list { reader throws(DecodingError) in
-            StreamPolicy(stream: try reader.time(), policy: try ResourcePolicy(decoding: &reader))
+        table.options.streamPolicies = try reader.readList { reader throws(DecodingError) in
+            StreamPolicy(stream: try reader.readWallTime(), policy: try ResourcePolicy(decoding: &reader))
         }
     }
 }

@@ -36,14 +36,14 @@ public final class TableLayout: Sendable {
             table.options.load?.isFilled == true || table.awaitsArchive(in: region)
         self.version = table.version
         self.key = key
-        self.serves = table.serves(in: region)
+        self.serves = table.isServing(in: region)
         self.isUnsettled =
             table.status == .creating || table.awaitsShards
             || table.global?.replicas.contains {
                 $0.status == .creating || $0.status == .deleting || $0.disassociation != nil
             } == true
         if let global = table.global, let joined = global.joinTimestamp(of: region), !table.isStrong,
-            !table.mustRejoin(in: region)
+            !table.needsNewBackfill(in: region)
         {
             self.membership = (global.id, joined)
         } else {
@@ -55,7 +55,7 @@ public final class TableLayout: Sendable {
     ///
     /// While a region was not a member, deletions elsewhere may have left no tombstone. Changes
     /// that were sent to it earlier would bring those items back.
-    public func acceptsChanges(for id: GlobalTableID, joined: HybridTimestamp) -> Bool {
+    public func acceptsRemoteChanges(for id: GlobalTableID, joined: HybridTimestamp) -> Bool {
         guard let membership else { return false }
         return membership.id == id && membership.joined == joined
     }
@@ -66,16 +66,16 @@ extension Catalog {
     private static let linearSearchMax = 8
 
     /// Returns the layout of a table in any state.
-    public func layout(named name: String) -> TableLayout? {
+    public func tableLayout(named name: String) -> TableLayout? {
         guard self.layouts.count > Self.linearSearchMax else {
             return self.layouts.first { $0.key == name }
         }
-        return self.position(named: name).map { self.layouts[$0] }
+        return self.tablePosition(named: name).map { self.layouts[$0] }
     }
 
     /// Returns the layout of a table whose items may be read and written here.
-    public func layout(ofTable name: String) -> TableLayout? {
-        guard let layout = self.layout(named: name), layout.serves else { return nil }
+    public func servingTableLayout(named name: String) -> TableLayout? {
+        guard let layout = self.tableLayout(named: name), layout.serves else { return nil }
         return layout
     }
 
@@ -84,7 +84,7 @@ extension Catalog {
     public var unsettled: [Int] { self.layouts.indices.filter { self.layouts[$0].isUnsettled } }
 
     /// Derives the layouts of changed tables; every change of a table raises its version.
-    mutating func updateLayouts() {
+    mutating func refreshTableLayouts() {
         var old = self.layouts[...]
         var layouts: [TableLayout] = []
         layouts.reserveCapacity(self.tables.count)

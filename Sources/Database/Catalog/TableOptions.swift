@@ -11,14 +11,14 @@ public struct TableOptions: Equatable, Sendable {
     public var onDemand: OnDemandThroughput?
     public var warm: WarmThroughput?
     public var encryption: Encryption?
-    public var throughputDates = ThroughputDates()
+    public var throughputDates = ThroughputChangeHistory()
     /// Applies only while the table has no replicas.
     public var settingsReplication: SettingsReplicationMode?
     public var capacity = CapacityState()
     /// When the class was changed; those of the last 30 days and the last one.
     public internal(set) var classChanges: [WallTime] = []
     /// The replicas with their own table class, in the order of their regions.
-    var classOverrides: [ClassOverride] = []
+    var classOverrides: [TableClassOverride] = []
     /// When time to live was last switched on or off.
     public var timeToLiveChangedAt: WallTime?
     /// The table's tags, which like its policy are regional.
@@ -39,9 +39,9 @@ public struct TableOptions: Equatable, Sendable {
     /// Whether UpdateTable rejects disassociating this region's replica.
     public var isDisassociationProtected = true
     /// The restore or import that fills the table before it serves.
-    public var load: TableLoad?
+    public var load: TableLoadJob?
     /// Streams that were switched off in this region, the last at the end.
-    public internal(set) var formerStreams: [FormerStream] = []
+    public internal(set) var formerStreams: [DisabledStream] = []
 
     public init() {}
 
@@ -56,12 +56,12 @@ public struct TableOptions: Equatable, Sendable {
         self.policy = request.policy.map { ResourcePolicy(text: $0, revision: 1) }
     }
 
-    public func global(named name: String) -> IndexRecord? {
+    public func globalIndex(named name: String) -> IndexRecord? {
         self.globals.first { $0.name == name }
     }
 
     /// The local index of this name and its number in the keys of its entries.
-    public func local(named name: String) -> (number: UInt8, definition: IndexDefinition)? {
+    public func localIndex(named name: String) -> (number: UInt8, definition: IndexDefinition)? {
         for (position, local) in self.locals.enumerated() where local.name == name {
             return (UInt8(position + 1), local)
         }
@@ -70,7 +70,7 @@ public struct TableOptions: Equatable, Sendable {
 }
 
 /// A stream that shows no more changes, and can be read for a while.
-public struct FormerStream: Equatable, Sendable {
+public struct DisabledStream: Equatable, Sendable {
     public var stream: StreamDescription
     public var disabledAt: WallTime
 
@@ -82,7 +82,7 @@ extension TableOptions {
     /// Moves a disabled or replaced stream to ``formerStreams``.
     mutating func retireStream(_ stream: StreamDescription, at time: WallTime) {
         self.streamTags = []
-        self.formerStreams.append(FormerStream(stream: stream, disabledAt: time))
+        self.formerStreams.append(DisabledStream(stream: stream, disabledAt: time))
         // DescribeTable shows the latest stream permanently.
         self.formerStreams.removeFirst(max(0, self.formerStreams.count - Self.formerStreamsMax))
         let kept = self.formerStreams.map(\.stream.enabledAt)

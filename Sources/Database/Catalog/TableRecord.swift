@@ -41,7 +41,7 @@ public struct TableRecord: Equatable, Sendable {
     public var settings: TableSettings
     public var createdAt: WallTime
     public var status: TableStatus
-    public var global: GlobalState?
+    public var global: GlobalTableState?
     /// The version at which this new replica lost its backfilled data; it must rejoin after that.
     public var backfillLostAt: HybridTimestamp?
     public var options: TableOptions
@@ -54,7 +54,7 @@ public struct TableRecord: Equatable, Sendable {
         settings: TableSettings,
         createdAt: WallTime,
         status: TableStatus,
-        global: GlobalState? = nil,
+        global: GlobalTableState? = nil,
         options: TableOptions = TableOptions()
     ) {
         self.id = id
@@ -70,7 +70,7 @@ public struct TableRecord: Equatable, Sendable {
 
     /// Whether items may be read and written in a region, which excludes creation, backfill and
     /// deletion.
-    public func serves(in region: RegionID) -> Bool { self.status.serves(in: region, self.global) }
+    public func isServing(in region: RegionID) -> Bool { self.status.isServing(in: region, global: self.global) }
 
     /// Whether a region does not serve the table yet.
     public func isBeingCreated(in region: RegionID) -> Bool {
@@ -87,7 +87,7 @@ public struct TableRecord: Equatable, Sendable {
     }
 
     /// Whether the region holds no data that exists only there.
-    func isReplaceable(in region: RegionID) -> Bool {
+    func canRecreatePartitions(in region: RegionID) -> Bool {
         // A strong replica may have voted.
         guard let global, global.strong == nil, let replica = global[region],
             replica.status == .creating
@@ -103,7 +103,7 @@ public struct TableRecord: Equatable, Sendable {
     ///
     /// Until the other regions learn of this, their changes and reports refer to the old
     /// partitions.
-    public func mustRejoin(in region: RegionID) -> Bool {
+    public func needsNewBackfill(in region: RegionID) -> Bool {
         guard let backfillLostAt, let replica = self.global?[region] else { return false }
         return replica.joined <= backfillLostAt
     }
@@ -126,7 +126,7 @@ public struct TableRecord: Equatable, Sendable {
     }
 
     /// Whether partitions have yet to confirm that they retain changes for a stream or export.
-    var awaitsShards: Bool { self.options.isStreamOpening || self.beginningExport != nil }
+    var awaitsShards: Bool { self.options.isStreamOpening || self.enablingKinesisExport != nil }
 
     /// Whether the table has a transitional state for the catalog's leader to complete.
     public var isInTransition: Bool {
@@ -140,7 +140,7 @@ public struct TableRecord: Equatable, Sendable {
 }
 
 extension TableStatus {
-    func serves(in region: RegionID, _ global: GlobalState?) -> Bool {
+    func isServing(in region: RegionID, global: GlobalTableState?) -> Bool {
         guard self == .active || self == .updating else { return false }
         guard let global else { return true }
         return global.status(of: region) == .active && global.strong?.witness != region

@@ -42,14 +42,14 @@ public struct AttributeMap: Equatable, Sendable {
     /// Where a name is, or where it would have to be inserted.
     private func position(of name: [UInt8]) -> (index: Int, isFound: Bool) {
         // Entries mostly arrive in order, so try the end first.
-        guard let last = self.entries.last, !ByteOrder.isLess(last.name, name) else {
+        guard let last = self.entries.last, !ByteComparison.isLess(last.name, name) else {
             return (self.entries.count, false)
         }
         var low = 0
         var high = self.entries.count
         while low < high {
             let middle = (low + high) / 2
-            switch ByteOrder.compare(self.entries[middle].name, name) {
+            switch ByteComparison.compare(self.entries[middle].name, name) {
             case .less: low = middle + 1
             case .equal: return (middle, true)
             case .greater: high = middle

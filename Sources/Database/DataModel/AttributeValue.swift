@@ -42,9 +42,9 @@ public enum AttributeValue: Equatable, Sendable {
         case (.map(let left), .map(let right)): left == right
         case (.stringSet(let left), .stringSet(let right)),
             (.binarySet(let left), .binarySet(let right)):
-            left == right || self.canonical(left) == self.canonical(right)
+            left == right || self.sortedUnique(left) == self.sortedUnique(right)
         case (.numberSet(let left), .numberSet(let right)):
-            left == right || self.canonical(left) == self.canonical(right)
+            left == right || self.sortedUnique(left) == self.sortedUnique(right)
         case (.null, _), (.bool, _), (.number, _), (.string, _), (.binary, _), (.list, _),
             (.map, _), (.stringSet, _), (.numberSet, _), (.binarySet, _):
             false
@@ -53,12 +53,12 @@ public enum AttributeValue: Equatable, Sendable {
 
     /// How two numbers, two strings or two binaries compare; nil for other types and for a pair of
     /// different types.
-    public func order(against other: AttributeValue) -> ScalarOrder? {
+    public func compare(to other: AttributeValue) -> ScalarOrder? {
         switch (self, other) {
         case (.number(let left), .number(let right)):
             left == right ? .equal : left < right ? .less : .greater
         case (.string(let left), .string(let right)), (.binary(let left), .binary(let right)):
-            ByteOrder.compare(left, right)
+            ByteComparison.compare(left, right)
         case (.null, _), (.bool, _), (.number, _), (.string, _), (.binary, _), (.list, _),
             (.map, _), (.stringSet, _), (.numberSet, _), (.binarySet, _):
             nil
@@ -66,17 +66,17 @@ public enum AttributeValue: Equatable, Sendable {
     }
 
     /// Sorted members without duplicates.
-    public static func canonical(_ members: [[UInt8]]) -> [[UInt8]] {
+    public static func sortedUnique(_ members: [[UInt8]]) -> [[UInt8]] {
         var result: [[UInt8]] = []
         result.reserveCapacity(members.count)
-        for member in members.sorted(by: ByteOrder.isLess) where result.last != member {
+        for member in members.sorted(by: ByteComparison.isLess) where result.last != member {
             result.append(member)
         }
         return result
     }
 
     /// Sorted members without duplicates.
-    public static func canonical(_ members: [DecimalNumber]) -> [DecimalNumber] {
+    public static func sortedUnique(_ members: [DecimalNumber]) -> [DecimalNumber] {
         var result: [DecimalNumber] = []
         result.reserveCapacity(members.count)
         for member in members.sorted() where result.last != member { result.append(member) }

@@ -2,36 +2,36 @@ extension DecimalNumber {
     /// The exact sum, or the error when it does not fit: DynamoDB never rounds.
     public static func adding(_ lhs: Self, _ rhs: Self) throws(NumberError) -> Self {
         guard let left = lhs.digits, let right = rhs.digits else { throw .malformed }
-        return try self.sum(left, right)
+        return try self.addSignedDigits(left, right)
     }
 
     /// The exact difference, or the error when it does not fit.
     public static func subtracting(_ lhs: Self, _ rhs: Self) throws(NumberError) -> Self {
         guard let left = lhs.digits, var right = rhs.digits else { throw .malformed }
         right.isNegative.toggle()
-        return try self.sum(left, right)
+        return try self.addSignedDigits(left, right)
     }
 
-    private static func sum(
-        _ lhs: CentesimalDigits,
-        _ rhs: CentesimalDigits
+    private static func addSignedDigits(
+        _ lhs: Base100Digits,
+        _ rhs: Base100Digits
     ) throws(NumberError) -> Self {
         if rhs.count == 0 { return Self(lhs) }
         if lhs.count == 0 { return Self(rhs) }
         // One more digit for the carry. Digits that lie further apart cannot cancel out.
         let top = max(lhs.exponent, rhs.exponent) + 1
         let bottom = min(lhs.lowestPower, rhs.lowestPower)
-        guard top - bottom < CentesimalDigits.capacity else { throw .tooManyDigits }
+        guard top - bottom < Base100Digits.capacity else { throw .tooManyDigits }
 
-        var result = CentesimalDigits()
+        var result = Base100Digits()
         if lhs.isNegative == rhs.isNegative {
-            result = self.added(lhs, rhs, bottom...top)
+            result = self.addMagnitudes(lhs, rhs, powers: bottom...top)
             result.isNegative = lhs.isNegative
         } else if self.isMagnitudeLess(lhs, rhs, bottom...top) {
-            result = self.subtracted(rhs, lhs, bottom...top)
+            result = self.subtractMagnitudes(rhs, lhs, powers: bottom...top)
             result.isNegative = rhs.isNegative
         } else {
-            result = self.subtracted(lhs, rhs, bottom...top)
+            result = self.subtractMagnitudes(lhs, rhs, powers: bottom...top)
             result.isNegative = lhs.isNegative
         }
         guard result.count > 0 else { return .zero }
@@ -42,8 +42,8 @@ extension DecimalNumber {
     }
 
     private static func isMagnitudeLess(
-        _ lhs: CentesimalDigits,
-        _ rhs: CentesimalDigits,
+        _ lhs: Base100Digits,
+        _ rhs: Base100Digits,
         _ powers: ClosedRange<Int>
     ) -> Bool {
         for power in powers.reversed() {
@@ -54,11 +54,11 @@ extension DecimalNumber {
         return false
     }
 
-    private static func added(
-        _ lhs: CentesimalDigits,
-        _ rhs: CentesimalDigits,
-        _ powers: ClosedRange<Int>
-    ) -> CentesimalDigits {
+    private static func addMagnitudes(
+        _ lhs: Base100Digits,
+        _ rhs: Base100Digits,
+        powers: ClosedRange<Int>
+    ) -> Base100Digits {
         var sums = InlineArray<24, UInt8>(repeating: 0)
         var carry: UInt8 = 0
         for power in powers {
@@ -66,15 +66,15 @@ extension DecimalNumber {
             carry = sum >= 100 ? 1 : 0
             sums[power - powers.lowerBound] = sum >= 100 ? sum - 100 : sum
         }
-        return self.normalised(sums, powers)
+        return self.normalizeDigits(sums, powers: powers)
     }
 
     /// The difference of two magnitudes of which the second is not greater.
-    private static func subtracted(
-        _ lhs: CentesimalDigits,
-        _ rhs: CentesimalDigits,
-        _ powers: ClosedRange<Int>
-    ) -> CentesimalDigits {
+    private static func subtractMagnitudes(
+        _ lhs: Base100Digits,
+        _ rhs: Base100Digits,
+        powers: ClosedRange<Int>
+    ) -> Base100Digits {
         var differences = InlineArray<24, UInt8>(repeating: 0)
         var borrow: UInt8 = 0
         for power in powers {
@@ -83,22 +83,22 @@ extension DecimalNumber {
             borrow = digit < taken ? 1 : 0
             differences[power - powers.lowerBound] = digit + 100 * borrow - taken
         }
-        return self.normalised(differences, powers)
+        return self.normalizeDigits(differences, powers: powers)
     }
 
     /// Digits from the lowest power up, without the zeros at either end.
-    private static func normalised(
+    private static func normalizeDigits(
         _ digits: InlineArray<24, UInt8>,
-        _ powers: ClosedRange<Int>
-    ) -> CentesimalDigits {
-        var result = CentesimalDigits()
+        powers: ClosedRange<Int>
+    ) -> Base100Digits {
+        var result = Base100Digits()
         for power in powers.reversed() {
             let digit = digits[power - powers.lowerBound]
             if digit == 0, result.count == 0 { continue }
             if result.count == 0 { result.exponent = power }
             result.append(digit)
         }
-        result.trim()
+        result.trimTrailingZeros()
         return result
     }
 }

@@ -21,7 +21,7 @@ extension DecimalNumber {
         if digits.lowestPower < 0 { self.appendFraction(digits, to: &bytes) }
     }
 
-    private func appendInteger(_ digits: CentesimalDigits, to bytes: inout [UInt8]) {
+    private func appendInteger(_ digits: Base100Digits, to bytes: inout [UInt8]) {
         for power in stride(from: digits.exponent, through: 0, by: -1) {
             let digit = digits.digit(atPower: power)
             if digit >= 10 || power < digits.exponent {
@@ -31,7 +31,7 @@ extension DecimalNumber {
         }
     }
 
-    private func appendFraction(_ digits: CentesimalDigits, to bytes: inout [UInt8]) {
+    private func appendFraction(_ digits: Base100Digits, to bytes: inout [UInt8]) {
         bytes.append(UInt8(ascii: "."))
         for power in stride(from: -1, through: digits.lowestPower, by: -1) {
             let digit = digits.digit(atPower: power)

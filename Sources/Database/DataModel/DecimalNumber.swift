@@ -49,7 +49,7 @@ public struct DecimalNumber: Hashable, Comparable, Sendable {
     public static let zero = DecimalNumber(0)
 
     /// Packs `digits`, which must be normalised and in range.
-    init(_ digits: CentesimalDigits) {
+    init(_ digits: Base100Digits) {
         var packer = NumberPacker()
         if digits.count == 0 {
             packer.append(0x80)
@@ -79,15 +79,15 @@ public struct DecimalNumber: Hashable, Comparable, Sendable {
     }
 
     public init(_ value: Int) {
-        self.init(CentesimalDigits(value))
+        self.init(Base100Digits(value))
     }
 
     public init(text: UnsafeRawBufferPointer) throws(NumberError) {
-        self = try NumberScanner.number(text).get()
+        self = try NumberScanner.parse(text).get()
     }
 
     public init(text: [UInt8]) throws(NumberError) {
-        self = try text.withUnsafeBytes { NumberScanner.number($0) }.get()
+        self = try text.withUnsafeBytes { NumberScanner.parse($0) }.get()
     }
 
     public init(text: String) throws(NumberError) {
@@ -137,11 +137,11 @@ public struct DecimalNumber: Hashable, Comparable, Sendable {
     }
 
     /// The number's base-100 digits, or nil when the packed bytes are not well formed.
-    var digits: CentesimalDigits? {
+    var digits: Base100Digits? {
         let header = Int(self.packedByte(at: 0))
         var count = self.packedCount - 1
-        if count == 0 { return header == 0x80 ? CentesimalDigits() : nil }
-        var digits = CentesimalDigits()
+        if count == 0 { return header == 0x80 ? Base100Digits() : nil }
+        var digits = Base100Digits()
         digits.isNegative = header < 0x80
         digits.exponent = digits.isNegative ? 0x7F - 65 - header : header - 0x80 - 65
         if digits.isNegative {

@@ -61,48 +61,48 @@ public struct IndexDefinition: Hashable, Sendable {
     }
 
     /// Returns the item's projection into this index.
-    public func image(of item: Item, _ table: KeySchema) -> Item {
+    public func projectItem(_ item: Item, tableSchema table: KeySchema) -> Item {
         let image = self.projectedNames(table).map { item.projected($0) } ?? item
-        return self.vector?.packing(image) ?? image
+        return self.vector?.encodingVector(in: image) ?? image
     }
 }
 
 extension IndexDefinition {
     public func encode(into writer: inout ByteWriter) {
-        writer.string(self.name)
+        writer.writeString(self.name)
         for attributes in [self.keys.partition, self.keys.sort] {
-            writer.u8(UInt8(attributes.count))
+            writer.writeU8(UInt8(attributes.count))
             for attribute in attributes {
-                writer.block(attribute.name)
-                writer.u8(attribute.type.rawValue)
+                writer.writeSizedBytes(attribute.name)
+                writer.writeU8(attribute.type.rawValue)
             }
         }
         self.vector?.encode(into: &writer)
         switch self.projection {
-        case .all: writer.u8(1)
-        case .keysOnly: writer.u8(2)
+        case .all: writer.writeU8(1)
+        case .keysOnly: writer.writeU8(2)
         case .include(let names):
-            writer.u8(3)
-            writer.varint(UInt64(names.count))
-            for name in names { writer.block(name) }
+            writer.writeU8(3)
+            writer.writeVarint(UInt64(names.count))
+            for name in names { writer.writeSizedBytes(name) }
         }
     }
 
     public init(from reader: inout ByteReader) throws(DecodingError) {
-        let name = try reader.string()
-        let partition = try Self.attributes(&reader)
-        let sort = try Self.attributes(&reader)
+        let name = try reader.readString()
+        let partition = try Self.decodeKeyAttributes(from: &reader)
+        let sort = try Self.decodeKeyAttributes(from: &reader)
         guard !partition.isEmpty else { throw DecodingError(offset: reader.offset) }
-        var tag = try reader.u8()
+        var tag = try reader.readU8()
         let vector = tag == VectorIndex.tag ? try VectorIndex.decode(from: &reader) : nil
-        if vector != nil { tag = try reader.u8() }
+        if vector != nil { tag = try reader.readU8() }
         let projection: IndexProjection
         switch tag {
         case 1: projection = .all
         case 2: projection = .keysOnly
         case 3:
             var names: [[UInt8]] = []
-            for _ in 0..<(try reader.count()) { names.append(try reader.block()) }
+            for _ in 0..<(try reader.readCount()) { names.append(try reader.readSizedBytes()) }
             projection = .include(names)
         default: throw DecodingError(offset: reader.offset)
         }
@@ -114,15 +114,15 @@ extension IndexDefinition {
         self.vector = vector
     }
 
-    private static func attributes(
-        _ reader: inout ByteReader
+    private static func decodeKeyAttributes(
+        from reader: inout ByteReader
     ) throws(DecodingError) -> [KeyAttribute] {
-        let count = Int(try reader.u8())
+        let count = Int(try reader.readU8())
         guard count <= IndexKeys.attributesMax else { throw DecodingError(offset: reader.offset) }
         var attributes: [KeyAttribute] = []
         for _ in 0..<count {
-            let name = try reader.block()
-            guard let type = ScalarKeyType(rawValue: try reader.u8()) else {
+            let name = try reader.readSizedBytes()
+            guard let type = ScalarKeyType(rawValue: try reader.readU8()) else {
                 throw DecodingError(offset: reader.offset)
             }
             attributes.append(KeyAttribute(name: name, type: type))

@@ -12,44 +12,44 @@ import Primitives
 /// that a value sorts before its extensions. A global entry's key is a valid ``ItemKey``.
 extension IndexDefinition {
     /// Returns an item's key in a global index, or nil if a key attribute is missing or invalid.
-    public func globalKey(of item: Item, at key: ItemKey) -> ItemKey? {
-        self.vector?.accepts(item) == false ? nil : self.entryKey(of: item, at: key)
+    public func globalEntryKey(of item: Item, at key: ItemKey) -> ItemKey? {
+        self.vector?.isIndexable(item) == false ? nil : self.encodeEntryKey(of: item, at: key)
     }
 
     /// The key of a replaced item's entry, from its key attributes and a stand-in for its vector.
-    public func formerKey(of keys: Item, at key: ItemKey) -> ItemKey? {
+    public func oldEntryKey(of keys: Item, at key: ItemKey) -> ItemKey? {
         if let vector, keys[vector.attribute] == nil { return nil }
-        return self.entryKey(of: keys, at: key)
+        return self.encodeEntryKey(of: keys, at: key)
     }
 
-    private func entryKey(of item: Item, at key: ItemKey) -> ItemKey? {
-        var bytes = Self.keyBuffer(reserving: key.bytes.count)
+    private func encodeEntryKey(of item: Item, at key: ItemKey) -> ItemKey? {
+        var bytes = Self.makeKeyBuffer(reserving: key.bytes.count)
         for attribute in self.keys.partition {
             guard let value = Self.keyBytes(attribute, of: item, isSortKey: false) else {
                 return nil
             }
-            self.append(partition: value, to: &bytes)
+            self.appendPartitionKey(value, to: &bytes)
         }
-        Self.fillHeader(&bytes)
+        Self.writeKeyHeader(&bytes)
         for attribute in self.keys.sort {
             guard let value = Self.keyBytes(attribute, of: item, isSortKey: true) else {
                 return nil
             }
-            Self.appendTerminated(value, to: &bytes)
+            Self.appendKeyComponent(value, to: &bytes)
         }
         bytes.append(contentsOf: key.bytes)
         return ItemKey(trusted: bytes)
     }
 
     /// Returns an item's key in a local index, or nil if the sort key is missing or invalid.
-    public func localKey(_ number: UInt8, of item: Item, at key: ItemKey) -> [UInt8]? {
+    public func localEntryKey(_ number: UInt8, of item: Item, at key: ItemKey) -> [UInt8]? {
         guard let attribute = self.keys.sort.first,
             let sort = Self.keyBytes(attribute, of: item, isSortKey: true)
         else { return nil }
         var bytes: [UInt8] = [number]
         bytes.reserveCapacity(key.bytes.count + sort.count + 8)
         bytes.append(contentsOf: key.partitionPrefix)
-        Self.appendTerminated(sort, to: &bytes)
+        Self.appendKeyComponent(sort, to: &bytes)
         bytes.append(contentsOf: key.sortKeyBytes)
         return bytes
     }
@@ -57,12 +57,12 @@ extension IndexDefinition {
     /// Returns the common prefix of a global index's entries with one partition key.
     public func partitionPrefix(_ values: [PackedValue]) throws(KeyError) -> [UInt8] {
         precondition(values.count == self.keys.partition.count)
-        var bytes = Self.keyBuffer(reserving: 0)
+        var bytes = Self.makeKeyBuffer(reserving: 0)
         for (attribute, value) in zip(self.keys.partition, values) {
-            let value = try ItemKey.keyBytes(value, attribute, isSortKey: false)
-            self.append(partition: value, to: &bytes)
+            let value = try ItemKey.validatedKeyBytes(value, attribute, isSortKey: false)
+            self.appendPartitionKey(value, to: &bytes)
         }
-        Self.fillHeader(&bytes)
+        Self.writeKeyHeader(&bytes)
         return bytes
     }
 
@@ -70,24 +70,24 @@ extension IndexDefinition {
         -> ArraySlice<UInt8>?
     {
         guard let value = item[attribute.name] else { return nil }
-        return try? ItemKey.keyBytes(value, attribute, isSortKey: isSortKey)
+        return try? ItemKey.validatedKeyBytes(value, attribute, isSortKey: isSortKey)
     }
 
     /// The beginning of a key, with zeros for its token and length.
-    private static func keyBuffer(reserving count: Int) -> [UInt8] {
+    private static func makeKeyBuffer(reserving count: Int) -> [UInt8] {
         var writer = ByteWriter(reserving: ItemKey.bytesMin + count + 64)
-        writer.u64(0)
-        writer.u16(0)
+        writer.writeU64(0)
+        writer.writeU16(0)
         return writer.bytes
     }
 
-    private func append(partition value: ArraySlice<UInt8>, to bytes: inout [UInt8]) {
-        guard self.keys.partition.count == 1 else { return Self.appendTerminated(value, to: &bytes) }
+    private func appendPartitionKey(_ value: ArraySlice<UInt8>, to bytes: inout [UInt8]) {
+        guard self.keys.partition.count == 1 else { return Self.appendKeyComponent(value, to: &bytes) }
         bytes.append(contentsOf: value)
     }
 
     /// Fills in the token and length once the partition key is complete.
-    private static func fillHeader(_ bytes: inout [UInt8]) {
+    private static func writeKeyHeader(_ bytes: inout [UInt8]) {
         bytes.withUnsafeMutableBytes { bytes in
             let key = UnsafeRawBufferPointer(rebasing: bytes[ItemKey.bytesMin...])
             bytes.storeBytes(of: XXHash64.hash(key).bigEndian, as: UInt64.self)
@@ -95,7 +95,7 @@ extension IndexDefinition {
         }
     }
 
-    private static func appendTerminated(_ value: ArraySlice<UInt8>, to bytes: inout [UInt8]) {
+    private static func appendKeyComponent(_ value: ArraySlice<UInt8>, to bytes: inout [UInt8]) {
         self.appendEscaped(value, to: &bytes)
         bytes.append(0)
         bytes.append(0)
@@ -112,7 +112,7 @@ extension IndexDefinition {
 }
 
 /// A query's condition on an index key.
-public struct IndexRange: Equatable, Sendable {
+public struct IndexKeyCondition: Equatable, Sendable {
     /// One for each attribute of the partition key.
     public var partition: [AttributeValue]
     /// The values of the leading sort key attributes.
@@ -129,55 +129,55 @@ public struct IndexRange: Equatable, Sendable {
 
 extension IndexDefinition {
     /// The range of a global index's entries.
-    public func globalBounds(_ range: IndexRange) throws(KeyError) -> KeyBounds {
+    public func globalIndexKeyBounds(_ range: IndexKeyCondition) throws(KeyError) -> KeyBounds {
         let prefix = try self.partitionPrefix(range.partition.map { PackedValue($0) })
-        return try self.bounds(range, prefix: prefix)
+        return try self.keyBounds(for: range, prefix: prefix)
     }
 
     /// The range of the entries of the local index of this number.
-    public func localBounds(
-        _ number: UInt8,
-        _ range: IndexRange,
-        _ table: KeySchema
+    public func localIndexKeyBounds(
+        number: UInt8,
+        condition range: IndexKeyCondition,
+        tableSchema table: KeySchema
     ) throws(KeyError) -> KeyBounds {
         let prefix = try ItemKey.partitionPrefix(table, range.partition[0])
-        return try self.bounds(range, prefix: [number] + prefix)
+        return try self.keyBounds(for: range, prefix: [number] + prefix)
     }
 
-    private func bounds(_ range: IndexRange, prefix: [UInt8]) throws(KeyError) -> KeyBounds {
+    private func keyBounds(for range: IndexKeyCondition, prefix: [UInt8]) throws(KeyError) -> KeyBounds {
         var start = prefix
         for (attribute, value) in zip(self.keys.sort, range.equal) {
             let value = PackedValue(value)
-            Self.appendTerminated(try ItemKey.keyBytes(value, attribute, isSortKey: true), to: &start)
+            Self.appendKeyComponent(try ItemKey.validatedKeyBytes(value, attribute, isSortKey: true), to: &start)
         }
         let position = range.equal.count
-        let end = KeyBounds.end(of: start)
+        let end = KeyBounds.upperBound(ofPrefix: start)
         guard position < self.keys.sort.count else { return KeyBounds(from: start, to: end) }
         let attribute = self.keys.sort[position]
         let closed = { (value: AttributeValue) throws(KeyError) -> [UInt8] in
             var bytes = start
             let value = PackedValue(value)
-            Self.appendTerminated(try ItemKey.keyBytes(value, attribute, isSortKey: true), to: &bytes)
+            Self.appendKeyComponent(try ItemKey.validatedKeyBytes(value, attribute, isSortKey: true), to: &bytes)
             return bytes
         }
         switch range.last {
         case .all: return KeyBounds(from: start, to: end)
         case .equal(let value):
             let key = try closed(value)
-            return KeyBounds(from: key, to: KeyBounds.end(of: key))
+            return KeyBounds(from: key, to: KeyBounds.upperBound(ofPrefix: key))
         case .less(let value): return KeyBounds(from: start, to: try closed(value))
         case .lessOrEqual(let value):
-            return KeyBounds(from: start, to: KeyBounds.end(of: try closed(value)))
+            return KeyBounds(from: start, to: KeyBounds.upperBound(ofPrefix: try closed(value)))
         case .greater(let value):
-            return KeyBounds(from: KeyBounds.end(of: try closed(value)), to: end)
+            return KeyBounds(from: KeyBounds.upperBound(ofPrefix: try closed(value)), to: end)
         case .greaterOrEqual(let value): return KeyBounds(from: try closed(value), to: end)
         case .between(let low, let high):
-            return KeyBounds(from: try closed(low), to: KeyBounds.end(of: try closed(high)))
+            return KeyBounds(from: try closed(low), to: KeyBounds.upperBound(ofPrefix: try closed(high)))
         case .beginsWith(let value):
             let value = PackedValue(value)
             var first = start
-            Self.appendEscaped(try ItemKey.keyBytes(value, attribute, isSortKey: true), to: &first)
-            return KeyBounds(from: first, to: KeyBounds.end(of: first))
+            Self.appendEscaped(try ItemKey.validatedKeyBytes(value, attribute, isSortKey: true), to: &first)
+            return KeyBounds(from: first, to: KeyBounds.upperBound(ofPrefix: first))
         }
     }
 

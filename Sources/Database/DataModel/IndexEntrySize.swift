@@ -6,21 +6,21 @@ extension IndexDefinition {
     public func hasEntry(for item: Item) -> Bool {
         self.keys.partition.allSatisfy { Self.keyBytes($0, of: item, isSortKey: false) != nil }
             && self.keys.sort.allSatisfy { Self.keyBytes($0, of: item, isSortKey: true) != nil }
-            && self.vector?.accepts(item) != false
+            && self.vector?.isIndexable(item) != false
     }
 
-    /// The size of ``image(of:_:)``.
-    public func imageSize(of item: Item, _ table: KeySchema) -> Int {
+    /// Returns the size of the item's projection into this index.
+    public func projectedSize(of item: Item, tableSchema table: KeySchema) -> Int {
         if case .all = self.projection { return item.size }
         return item.bytes.withUnsafeBytes { buffer in
-            var (cursor, size) = (PackedCursor(buffer, at: 0), 0)
-            for _ in 0..<cursor.varint() {
-                let name = cursor.block()
-                guard self.projects(cursor.slice(name), table) else {
-                    _ = cursor.payload()
+            var (cursor, size) = (PackedValueCursor(buffer, at: 0), 0)
+            for _ in 0..<cursor.readVarint() {
+                let name = cursor.readSizedRange()
+                guard self.projectsAttribute(cursor.slice(name), tableSchema: table) else {
+                    _ = cursor.readPayloadRange()
                     continue
                 }
-                size += name.count + cursor.storedSize()
+                size += name.count + cursor.measureStoredSize()
             }
             return size
         }
@@ -33,7 +33,7 @@ extension IndexDefinition {
     }
 
     /// Whether two versions with the same key also have the same image.
-    public func hasSameImage(_ one: Item, _ other: Item) -> Bool {
+    public func hasSameProjection(_ one: Item, _ other: Item) -> Bool {
         switch self.projection {
         case .all: one == other
         case .keysOnly: true
@@ -41,9 +41,9 @@ extension IndexDefinition {
         }
     }
 
-    private func projects(_ name: UnsafeRawBufferPointer, _ table: KeySchema) -> Bool {
+    private func projectsAttribute(_ name: UnsafeRawBufferPointer, tableSchema table: KeySchema) -> Bool {
         let isIt = { (other: [UInt8]) in
-            other.withUnsafeBytes { ByteOrder.areEqual($0, name) }
+            other.withUnsafeBytes { ByteComparison.areEqual($0, name) }
         }
         if case .include(let names) = self.projection, names.contains(where: isIt) { return true }
         return isIt(table.partitionKey.name) || table.sortKey.map { isIt($0.name) } == true
@@ -55,12 +55,12 @@ extension IndexDefinition {
 extension Item {
     /// Whether both lack an attribute, or have the same value for it; packing is canonical.
     fileprivate func hasSameValue(as other: Item, for name: [UInt8]) -> Bool {
-        switch (self.find(name), other.find(name)) {
+        switch (self.findAttribute(name), other.findAttribute(name)) {
         case (.absent, .absent): true
         case (.found(_, let own), .found(_, let others)):
             self.bytes.withUnsafeBytes { ownBytes in
                 other.bytes.withUnsafeBytes { otherBytes in
-                    ByteOrder.compare(
+                    ByteComparison.compare(
                         UnsafeRawBufferPointer(rebasing: ownBytes[own]),
                         UnsafeRawBufferPointer(rebasing: otherBytes[others])
                     ) == .equal

@@ -16,8 +16,8 @@ public struct IndexKeyError: Error, Hashable, Sendable {
 extension IndexDefinition {
     /// Rejects an index key attribute that is mistyped, empty or too long; a missing one is
     /// allowed.
-    public func check(_ item: Item) throws(IndexKeyError) {
-        if let vector, let error = vector.error(in: item) {
+    public func validateKeys(of item: Item) throws(IndexKeyError) {
+        if let vector, let error = vector.validationError(in: item) {
             var keyError = IndexKeyError(index: self.name, keyError: .extraAttribute(vector.attribute))
             keyError.vectorError = error
             throw keyError
@@ -26,7 +26,7 @@ extension IndexDefinition {
             for attribute in attributes {
                 guard let value = item[attribute.name] else { continue }
                 do throws(KeyError) {
-                    _ = try ItemKey.keyBytes(value, attribute, isSortKey: isSortKey)
+                    _ = try ItemKey.validatedKeyBytes(value, attribute, isSortKey: isSortKey)
                 } catch {
                     var keyError = IndexKeyError(index: self.name, keyError: error)
                     if case .tooLong = error { keyError.size = value.storedSize }
@@ -46,7 +46,7 @@ extension Item {
         let entries = locals.filter { index in
             index.keys.sort.allSatisfy { self[$0.name] != nil }
         }
-        let size = entries.reduce(self.size) { $0 + $1.imageSize(of: self, schema) }
+        let size = entries.reduce(self.size) { $0 + $1.projectedSize(of: self, tableSchema: schema) }
         return size > ItemLimits.itemBytesMax
     }
 }

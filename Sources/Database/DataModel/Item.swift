@@ -12,7 +12,7 @@ public struct Item: Equatable, Sendable {
     public init() { self.bytes = [0] }
 
     public init(_ map: AttributeMap) {
-        var writer = ValueWriter()
+        var writer = PackedValueWriter()
         writer.beginItem()
         writer.append(entriesOf: map)
         do {
@@ -24,9 +24,9 @@ public struct Item: Equatable, Sendable {
 
     /// Validates that untrusted bytes are exactly one canonical item.
     public init(validating bytes: [UInt8]) throws(DecodingError) {
-        var validator = PackedValidator(bytes)
-        try validator.entries(depth: 0)
-        try validator.finish()
+        var validator = PackedValueValidator(bytes)
+        try validator.validateEntries(depth: 0)
+        try validator.expectEndOfInput()
         self.bytes = bytes
     }
 
@@ -34,32 +34,32 @@ public struct Item: Equatable, Sendable {
     public init(trusted bytes: [UInt8]) { self.bytes = bytes }
 
     public static func == (lhs: Self, rhs: Self) -> Bool {
-        ByteOrder.compare(lhs.bytes, rhs.bytes) == .equal
+        ByteComparison.compare(lhs.bytes, rhs.bytes) == .equal
     }
 
     public var count: Int {
         self.bytes.withUnsafeBytes { buffer in
-            var cursor = PackedCursor(buffer, at: 0)
-            return cursor.varint()
+            var cursor = PackedValueCursor(buffer, at: 0)
+            return cursor.readVarint()
         }
     }
 
     public var isEmpty: Bool { self.bytes[0] == 0 }
 
     /// The attributes in the order of their names.
-    public var entries: PackedEntries {
+    public var entries: PackedMapEntries {
         let count = self.count
-        return PackedEntries(self.bytes, at: Varint.size(count), count: count)
+        return PackedMapEntries(self.bytes, at: Varint.encodedSize(of: count), count: count)
     }
 
     public subscript(name: [UInt8]) -> PackedValue? {
-        guard case .found(_, let value) = self.find(name) else { return nil }
+        guard case .found(_, let value) = self.findAttribute(name) else { return nil }
         return PackedValue(self.bytes, value)
     }
 
     public func unpacked() -> AttributeMap {
         self.bytes.withUnsafeBytes { buffer in
-            var cursor = PackedCursor(buffer, at: 0)
+            var cursor = PackedValueCursor(buffer, at: 0)
             return cursor.unpackEntries()
         }
     }
@@ -76,19 +76,19 @@ public struct Item: Equatable, Sendable {
     /// ``PackedValue/storedSize``; without the overhead per item that only billing adds.
     public var size: Int {
         self.bytes.withUnsafeBytes { buffer in
-            var cursor = PackedCursor(buffer, at: 0)
-            return cursor.entriesSize(cursor.varint())
+            var cursor = PackedValueCursor(buffer, at: 0)
+            return cursor.measureEntriesSize(cursor.readVarint())
         }
     }
 
     /// The deepest nesting of lists and maps in any attribute.
     public var depth: Int { self.entries.reduce(0) { max($0, $1.value.depth) } }
 
-    func find(_ name: [UInt8]) -> EntrySearch {
+    func findAttribute(_ name: [UInt8]) -> EntrySearchResult {
         self.bytes.withUnsafeBytes { buffer in
-            var cursor = PackedCursor(buffer, at: 0)
-            let count = cursor.varint()
-            return name.withUnsafeBytes { cursor.find($0, among: count) }
+            var cursor = PackedValueCursor(buffer, at: 0)
+            let count = cursor.readVarint()
+            return name.withUnsafeBytes { cursor.findEntry($0, among: count) }
         }
     }
 }

@@ -3,17 +3,17 @@ extension ItemKey {
     ///
     /// Strings stand as they are, but for `|` and `%`, which become `%7C` and `%25`; numbers are
     /// decimal and binaries hexadecimal. Different keys of one table have different texts.
-    public func text(_ schema: KeySchema) -> String {
-        let values = self.attributes(schema)
-        return Self.text(schema.attributes.compactMap { values[$0.name] })
+    public func formatted(schema: KeySchema) -> String {
+        let values = self.decodeAttributes(schema: schema)
+        return Self.formatValues(schema.attributes.compactMap { values[$0.name] })
     }
 
     /// The values of key attributes, in the same form.
-    public static func text(_ values: [AttributeValue]) -> String {
-        values.map { self.text($0) }.joined(separator: "|")
+    public static func formatValues(_ values: [AttributeValue]) -> String {
+        values.map { self.formatValue($0) }.joined(separator: "|")
     }
 
-    private static func text(_ value: AttributeValue) -> String {
+    private static func formatValue(_ value: AttributeValue) -> String {
         switch value {
         case .string(let bytes):
             var out: [UInt8] = []

@@ -30,11 +30,11 @@ public struct ItemKey: Hashable, Comparable, Sendable {
             partition.count <= ItemLimits.partitionKeyBytesMax,
             self.sortRange.count <= ItemLimits.sortKeyBytesMax,
             self.sortRange.isEmpty == (schema.sortKey == nil),
-            Self.token(of: bytes[partition]) == self.token,
-            Self.isValid(bytes[partition], schema.partitionKey.type)
+            Self.hashToken(of: bytes[partition]) == self.token,
+            Self.isValidKeyValue(bytes[partition], as: schema.partitionKey.type)
         else { throw DecodingError(offset: Self.bytesMin) }
         if let sortKey = schema.sortKey {
-            guard Self.isValid(bytes[self.sortRange], sortKey.type) else {
+            guard Self.isValidKeyValue(bytes[self.sortRange], as: sortKey.type) else {
                 throw DecodingError(offset: partition.upperBound)
             }
         }
@@ -42,14 +42,14 @@ public struct ItemKey: Hashable, Comparable, Sendable {
 
     /// The key of a whole item, which has other attributes too.
     public init(_ schema: KeySchema, from item: Item) throws(KeyError) {
-        let value = try Self.value(schema.partitionKey, in: item)
-        let partition = try Self.keyBytes(value, schema.partitionKey, isSortKey: false)
+        let value = try Self.requireKeyValue(schema.partitionKey, in: item)
+        let partition = try Self.validatedKeyBytes(value, schema.partitionKey, isSortKey: false)
         guard let sortKey = schema.sortKey else {
-            self.bytes = Self.prefix(of: partition, spare: 0)
+            self.bytes = Self.encodePartitionPrefix(partition, extraCapacity: 0)
             return
         }
-        let sort = try Self.keyBytes(Self.value(sortKey, in: item), sortKey, isSortKey: true)
-        var bytes = Self.prefix(of: partition, spare: sort.count)
+        let sort = try Self.validatedKeyBytes(Self.requireKeyValue(sortKey, in: item), sortKey, isSortKey: true)
+        var bytes = Self.encodePartitionPrefix(partition, extraCapacity: sort.count)
         sort.withUnsafeBytes { bytes.append(contentsOf: $0) }
         self.bytes = bytes
     }
@@ -69,8 +69,8 @@ public struct ItemKey: Hashable, Comparable, Sendable {
         try self.init(schema, keyAttributes: Item(map))
     }
 
-    public var token: Token {
-        self.bytes.withUnsafeBytes { Token(bigEndian: $0.loadUnaligned(as: Token.self)) }
+    public var token: HashToken {
+        self.bytes.withUnsafeBytes { HashToken(bigEndian: $0.loadUnaligned(as: HashToken.self)) }
     }
 
     private var partitionRange: Range<Int> {
@@ -89,27 +89,27 @@ public struct ItemKey: Hashable, Comparable, Sendable {
     public var sortKeyBytes: ArraySlice<UInt8> { self.bytes[self.sortRange] }
 
     /// The key's attributes.
-    public func attributes(_ schema: KeySchema) -> AttributeMap {
+    public func decodeAttributes(schema: KeySchema) -> AttributeMap {
         var map = AttributeMap()
-        map[schema.partitionKey.name] = Self.decoded(
+        map[schema.partitionKey.name] = Self.decodeKeyValue(
             self.bytes[self.partitionRange],
-            schema.partitionKey.type
+            as: schema.partitionKey.type
         )
         if let sortKey = schema.sortKey {
-            map[sortKey.name] = Self.decoded(self.bytes[self.sortRange], sortKey.type)
+            map[sortKey.name] = Self.decodeKeyValue(self.bytes[self.sortRange], as: sortKey.type)
         }
         return map
     }
 
     /// An item that consists of the key's attributes.
-    public func keyItem(_ schema: KeySchema) -> Item { Item(self.attributes(schema)) }
+    public func keyOnlyItem(schema: KeySchema) -> Item { Item(self.decodeAttributes(schema: schema)) }
 
     public static func < (_ lhs: Self, _ rhs: Self) -> Bool {
-        ByteOrder.isLess(lhs.bytes, rhs.bytes)
+        ByteComparison.isLess(lhs.bytes, rhs.bytes)
     }
 
     public static func == (lhs: Self, rhs: Self) -> Bool {
-        ByteOrder.compare(lhs.bytes, rhs.bytes) == .equal
+        ByteComparison.compare(lhs.bytes, rhs.bytes) == .equal
     }
 
     public func hash(into hasher: inout Hasher) {
@@ -119,7 +119,7 @@ public struct ItemKey: Hashable, Comparable, Sendable {
     // MARK: Parts
 
     /// The token of a partition key's bytes.
-    public static func token(of partitionKey: ArraySlice<UInt8>) -> Token {
+    public static func hashToken(of partitionKey: ArraySlice<UInt8>) -> HashToken {
         partitionKey.withUnsafeBytes { XXHash64.hash($0) }
     }
 
@@ -128,15 +128,15 @@ public struct ItemKey: Hashable, Comparable, Sendable {
         _ schema: KeySchema,
         _ partition: PackedValue
     ) throws(KeyError) -> [UInt8] {
-        let key = try self.keyBytes(partition, schema.partitionKey, isSortKey: false)
-        return self.prefix(of: key, spare: 32)
+        let key = try self.validatedKeyBytes(partition, schema.partitionKey, isSortKey: false)
+        return self.encodePartitionPrefix(key, extraCapacity: 32)
     }
 
     /// Returns the token, length and bytes of a partition key, with spare capacity for a sort key.
-    private static func prefix(of key: ArraySlice<UInt8>, spare: Int) -> [UInt8] {
+    private static func encodePartitionPrefix(_ key: ArraySlice<UInt8>, extraCapacity: Int) -> [UInt8] {
         var bytes: [UInt8] = []
-        bytes.reserveCapacity(Self.bytesMin + key.count + spare)
-        let header = (self.token(of: key).bigEndian, UInt16(key.count).bigEndian)
+        bytes.reserveCapacity(Self.bytesMin + key.count + extraCapacity)
+        let header = (self.hashToken(of: key).bigEndian, UInt16(key.count).bigEndian)
         withUnsafeBytes(of: header) { bytes.append(contentsOf: $0) }
         key.withUnsafeBytes { bytes.append(contentsOf: $0) }
         return bytes
@@ -151,7 +151,7 @@ public struct ItemKey: Hashable, Comparable, Sendable {
 
     /// The bytes of a key attribute's value inside a storage key, once its type and length are
     /// checked.
-    public static func keyBytes(
+    public static func validatedKeyBytes(
         _ value: PackedValue,
         _ attribute: KeyAttribute,
         isSortKey: Bool
@@ -169,7 +169,7 @@ public struct ItemKey: Hashable, Comparable, Sendable {
         return bytes
     }
 
-    private static func value(
+    private static func requireKeyValue(
         _ attribute: KeyAttribute,
         in item: Item
     ) throws(KeyError) -> PackedValue {
@@ -177,7 +177,7 @@ public struct ItemKey: Hashable, Comparable, Sendable {
         return value
     }
 
-    static func decoded(_ bytes: ArraySlice<UInt8>, _ type: ScalarKeyType) -> AttributeValue {
+    static func decodeKeyValue(_ bytes: ArraySlice<UInt8>, as type: ScalarKeyType) -> AttributeValue {
         switch type {
         case .string: .string(Array(bytes))
         case .binary: .binary(Array(bytes))
@@ -185,7 +185,7 @@ public struct ItemKey: Hashable, Comparable, Sendable {
         }
     }
 
-    static func isValid(_ bytes: ArraySlice<UInt8>, _ type: ScalarKeyType) -> Bool {
+    static func isValidKeyValue(_ bytes: ArraySlice<UInt8>, as type: ScalarKeyType) -> Bool {
         switch type {
         case .string: !bytes.isEmpty && (try? UTF8Span(validating: bytes.span)) != nil
         case .binary: !bytes.isEmpty

@@ -31,16 +31,16 @@ public struct KeyBounds: Equatable, Sendable {
         self.to = to
     }
 
-    public var isEmpty: Bool { !ByteOrder.isLess(self.from, self.to) }
+    public var isEmpty: Bool { !ByteComparison.isLess(self.from, self.to) }
 
     public func contains(_ key: [UInt8]) -> Bool {
-        !ByteOrder.isLess(key, self.from) && ByteOrder.isLess(key, self.to)
+        !ByteComparison.isLess(key, self.from) && ByteComparison.isLess(key, self.to)
     }
 
     /// Whether any key could follow this one, in the direction of a walk.
     public func hasKeys(after key: [UInt8], isBackward: Bool) -> Bool {
         isBackward
-            ? ByteOrder.isLess(self.from, key) : ByteOrder.isLess(key + [0], self.to)
+            ? ByteComparison.isLess(self.from, key) : ByteComparison.isLess(key + [0], self.to)
     }
 
     /// Creates the range of one partition key's items whose sort key is within `sort`.
@@ -52,47 +52,47 @@ public struct KeyBounds: Equatable, Sendable {
         sort: SortKeyBounds
     ) throws(KeyError) {
         let prefix = try ItemKey.partitionPrefix(schema, partition)
-        let end = Self.end(of: prefix)
+        let end = Self.upperBound(ofPrefix: prefix)
         switch sort {
         case .all: self.init(from: prefix, to: schema.sortKey == nil ? prefix + [0] : end)
         case .equal(let value):
-            let key = prefix + (try Self.sortBytes(schema, value))
+            let key = prefix + (try Self.encodeSortKey(schema: schema, value: value))
             self.init(from: key, to: key + [0])
         case .less(let value):
-            self.init(from: prefix, to: prefix + (try Self.sortBytes(schema, value)))
+            self.init(from: prefix, to: prefix + (try Self.encodeSortKey(schema: schema, value: value)))
         case .lessOrEqual(let value):
-            self.init(from: prefix, to: prefix + (try Self.sortBytes(schema, value)) + [0])
+            self.init(from: prefix, to: prefix + (try Self.encodeSortKey(schema: schema, value: value)) + [0])
         case .greater(let value):
-            self.init(from: prefix + (try Self.sortBytes(schema, value)) + [0], to: end)
+            self.init(from: prefix + (try Self.encodeSortKey(schema: schema, value: value)) + [0], to: end)
         case .greaterOrEqual(let value):
-            self.init(from: prefix + (try Self.sortBytes(schema, value)), to: end)
+            self.init(from: prefix + (try Self.encodeSortKey(schema: schema, value: value)), to: end)
         case .between(let low, let high):
             self.init(
-                from: prefix + (try Self.sortBytes(schema, low)),
-                to: prefix + (try Self.sortBytes(schema, high)) + [0]
+                from: prefix + (try Self.encodeSortKey(schema: schema, value: low)),
+                to: prefix + (try Self.encodeSortKey(schema: schema, value: high)) + [0]
             )
         case .beginsWith(let value):
-            let start = prefix + (try Self.sortBytes(schema, value))
-            self.init(from: start, to: ByteOrder.successor(ofPrefix: start) ?? end)
+            let start = prefix + (try Self.encodeSortKey(schema: schema, value: value))
+            self.init(from: start, to: ByteComparison.successor(ofPrefix: start) ?? end)
         }
     }
 
     /// Returns the first key after all that start with `prefix`, which must include the length
     /// field.
-    static func end(of prefix: [UInt8]) -> [UInt8] {
-        guard let end = ByteOrder.successor(ofPrefix: prefix) else {
+    static func upperBound(ofPrefix prefix: [UInt8]) -> [UInt8] {
+        guard let end = ByteComparison.successor(ofPrefix: prefix) else {
             preconditionFailure("a key's length is below 0xFFFF")
         }
         return end
     }
 
-    private static func sortBytes(
-        _ schema: KeySchema,
-        _ value: AttributeValue
+    private static func encodeSortKey(
+        schema: KeySchema,
+        value: AttributeValue
     ) throws(KeyError) -> ArraySlice<UInt8> {
         guard let sortKey = schema.sortKey else {
             preconditionFailure("a sort-key condition on a table without a sort key")
         }
-        return try ItemKey.keyBytes(PackedValue(value), sortKey, isSortKey: true)
+        return try ItemKey.validatedKeyBytes(PackedValue(value), sortKey, isSortKey: true)
     }
 }

@@ -13,7 +13,7 @@ struct NumberScanner {
     /// The number that all of `text` spells.
     ///
     /// Range errors come before the error about digits, as in DynamoDB.
-    static func number(_ text: UnsafeRawBufferPointer) -> Result<DecimalNumber, NumberError> {
+    static func parse(_ text: UnsafeRawBufferPointer) -> Result<DecimalNumber, NumberError> {
         var scanner = NumberScanner()
         var offset = 0
         var isNegative = false
@@ -102,8 +102,8 @@ struct NumberScanner {
     }
 
     /// The decimal digits as digits of base 100; a first digit at an even power of ten is alone.
-    private func base100Digits(exponent: Int, isNegative: Bool) -> CentesimalDigits {
-        var result = CentesimalDigits()
+    private func base100Digits(exponent: Int, isNegative: Bool) -> Base100Digits {
+        var result = Base100Digits()
         result.isNegative = isNegative
         result.exponent = exponent >> 1
         var index = 0

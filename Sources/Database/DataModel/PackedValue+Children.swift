@@ -1,34 +1,34 @@
 extension PackedValue {
     /// A list's elements; empty for the other types.
-    public var elements: PackedElements {
-        PackedElements(self, count: self.type == .list ? self.count : 0)
+    public var elements: PackedListElements {
+        PackedListElements(self, count: self.type == .list ? self.count : 0)
     }
 
     /// A map's entries in the order of their names; empty for the other types.
-    public var entries: PackedEntries {
-        guard self.type == .map else { return PackedEntries(self.bytes, at: 0, count: 0) }
-        return PackedEntries(self.bytes, at: self.contentStart, count: self.count)
+    public var entries: PackedMapEntries {
+        guard self.type == .map else { return PackedMapEntries(self.bytes, at: 0, count: 0) }
+        return PackedMapEntries(self.bytes, at: self.contentStart, count: self.count)
     }
 
     /// Where the packed bytes of a set's members lie in ``bytes``; empty for the other types.
-    public var members: PackedMembers {
-        guard self.type.isSet else { return PackedMembers(self.bytes, at: 0, count: 0) }
-        return PackedMembers(self.bytes, at: self.contentStart, count: self.count)
+    public var members: PackedSetMembers {
+        guard self.type.isSet else { return PackedSetMembers(self.bytes, at: 0, count: 0) }
+        return PackedSetMembers(self.bytes, at: self.contentStart, count: self.count)
     }
 
     /// Where the first member of a container begins.
     fileprivate var contentStart: Int {
         self.bytes.withUnsafeBytes { buffer in
-            var cursor = PackedCursor(buffer, at: self.range.lowerBound + 1)
-            _ = cursor.varint()
-            _ = cursor.varint()
+            var cursor = PackedValueCursor(buffer, at: self.range.lowerBound + 1)
+            _ = cursor.readVarint()
+            _ = cursor.readVarint()
             return cursor.offset
         }
     }
 }
 
 /// The elements of a packed list.
-public struct PackedElements: Sequence, IteratorProtocol, Sendable {
+public struct PackedListElements: Sequence, IteratorProtocol, Sendable {
     private let bytes: [UInt8]
     private var offset: Int
     private var remaining: Int
@@ -43,8 +43,8 @@ public struct PackedElements: Sequence, IteratorProtocol, Sendable {
         guard self.remaining > 0 else { return nil }
         self.remaining -= 1
         let range = self.bytes.withUnsafeBytes { buffer in
-            var cursor = PackedCursor(buffer, at: self.offset)
-            return cursor.value()
+            var cursor = PackedValueCursor(buffer, at: self.offset)
+            return cursor.readValueRange()
         }
         self.offset = range.upperBound
         return PackedValue(self.bytes, range)
@@ -52,7 +52,7 @@ public struct PackedElements: Sequence, IteratorProtocol, Sendable {
 }
 
 /// One entry of a packed map or item.
-public struct PackedEntry: Sendable {
+public struct PackedMapEntry: Sendable {
     public let value: PackedValue
     /// Where the name lies in the value's ``PackedValue/bytes``.
     public let nameRange: Range<Int>
@@ -64,14 +64,14 @@ public struct PackedEntry: Sendable {
     public func isNamed(_ name: [UInt8]) -> Bool {
         self.value.bytes.withUnsafeBytes { buffer in
             name.withUnsafeBytes {
-                ByteOrder.areEqual(UnsafeRawBufferPointer(rebasing: buffer[self.nameRange]), $0)
+                ByteComparison.areEqual(UnsafeRawBufferPointer(rebasing: buffer[self.nameRange]), $0)
             }
         }
     }
 }
 
 /// The entries of a packed map or item in the order of their names.
-public struct PackedEntries: Sequence, IteratorProtocol, Sendable {
+public struct PackedMapEntries: Sequence, IteratorProtocol, Sendable {
     private let bytes: [UInt8]
     private var offset: Int
     private var remaining: Int
@@ -82,21 +82,21 @@ public struct PackedEntries: Sequence, IteratorProtocol, Sendable {
         self.remaining = count
     }
 
-    public mutating func next() -> PackedEntry? {
+    public mutating func next() -> PackedMapEntry? {
         guard self.remaining > 0 else { return nil }
         self.remaining -= 1
         let (name, value) = self.bytes.withUnsafeBytes { buffer in
-            var cursor = PackedCursor(buffer, at: self.offset)
-            let name = cursor.block()
-            return (name, cursor.value())
+            var cursor = PackedValueCursor(buffer, at: self.offset)
+            let name = cursor.readSizedRange()
+            return (name, cursor.readValueRange())
         }
         self.offset = value.upperBound
-        return PackedEntry(value: PackedValue(self.bytes, value), nameRange: name)
+        return PackedMapEntry(value: PackedValue(self.bytes, value), nameRange: name)
     }
 }
 
 /// The ranges of a packed set's members: UTF-8, packed numbers or bytes.
-public struct PackedMembers: Sequence, IteratorProtocol, Sendable {
+public struct PackedSetMembers: Sequence, IteratorProtocol, Sendable {
     private let bytes: [UInt8]
     private var offset: Int
     private var remaining: Int
@@ -111,8 +111,8 @@ public struct PackedMembers: Sequence, IteratorProtocol, Sendable {
         guard self.remaining > 0 else { return nil }
         self.remaining -= 1
         let range = self.bytes.withUnsafeBytes { buffer in
-            var cursor = PackedCursor(buffer, at: self.offset)
-            return cursor.block()
+            var cursor = PackedValueCursor(buffer, at: self.offset)
+            return cursor.readSizedRange()
         }
         self.offset = range.upperBound
         return range

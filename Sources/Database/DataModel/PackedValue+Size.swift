@@ -29,16 +29,16 @@ extension PackedValue {
     /// one more for each element besides names and values.
     public var storedSize: Int {
         self.bytes.withUnsafeBytes { buffer in
-            var cursor = PackedCursor(buffer, at: self.range.lowerBound)
-            return cursor.storedSize()
+            var cursor = PackedValueCursor(buffer, at: self.range.lowerBound)
+            return cursor.measureStoredSize()
         }
     }
 
     /// Lists and maps inside each other: 0 for a scalar or a set, 1 for a list of scalars.
     public var depth: Int {
         self.bytes.withUnsafeBytes { buffer in
-            var cursor = PackedCursor(buffer, at: self.range.lowerBound)
-            return cursor.depth()
+            var cursor = PackedValueCursor(buffer, at: self.range.lowerBound)
+            return cursor.measureNestingDepth()
         }
     }
 }

@@ -30,16 +30,16 @@ public struct PackedValue: Equatable, Sendable {
     }
 
     public init(_ value: AttributeValue) {
-        var writer = ValueWriter()
+        var writer = PackedValueWriter()
         writer.append(value)
         self = writer.finishValue()
     }
 
     /// Checks that the bytes are exactly one canonical value.
     public init(validating bytes: [UInt8]) throws(DecodingError) {
-        var validator = PackedValidator(bytes)
-        try validator.value(depth: 0)
-        try validator.finish()
+        var validator = PackedValueValidator(bytes)
+        try validator.validateValue(depth: 0)
+        try validator.expectEndOfInput()
         self.init(bytes, 0..<bytes.count)
     }
 
@@ -48,7 +48,7 @@ public struct PackedValue: Equatable, Sendable {
 
     private var tag: UInt8 { self.bytes[Int(self.start)] }
 
-    public var type: AttributeType { PackedTag.type(self.tag) }
+    public var type: AttributeType { PackedTypeTag.attributeType(for: self.tag) }
 
     /// Where the bytes of a number (packed), string or binary lie in ``bytes``; of a container, its
     /// count and content.
@@ -57,8 +57,8 @@ public struct PackedValue: Equatable, Sendable {
     @inline(__always)
     public var payload: Range<Int> {
         self.bytes.withUnsafeBytes { buffer in
-            var cursor = PackedCursor(buffer, at: Int(self.start))
-            return cursor.payload()
+            var cursor = PackedValueCursor(buffer, at: Int(self.start))
+            return cursor.readPayloadRange()
         }
     }
 
@@ -66,14 +66,14 @@ public struct PackedValue: Equatable, Sendable {
     public var packed: [UInt8] { Array(self.bytes[self.range]) }
 
     public var bool: Bool? {
-        self.type == .bool ? self.tag == PackedTag.isTrue : nil
+        self.type == .bool ? self.tag == PackedTypeTag.isTrue : nil
     }
 
     public var number: DecimalNumber? {
         guard self.type == .number else { return nil }
         return self.bytes.withUnsafeBytes { buffer in
-            var cursor = PackedCursor(buffer, at: Int(self.start))
-            let payload = cursor.payload()
+            var cursor = PackedValueCursor(buffer, at: Int(self.start))
+            let payload = cursor.readPayloadRange()
             return DecimalNumber(trusted: cursor.slice(payload))
         }
     }
@@ -85,22 +85,22 @@ public struct PackedValue: Equatable, Sendable {
 
     /// Members of a list, map or set; 0 for the other types.
     public var count: Int {
-        guard self.tag >= PackedTag.list else { return 0 }
+        guard self.tag >= PackedTypeTag.list else { return 0 }
         return self.bytes.withUnsafeBytes { buffer in
-            var cursor = PackedCursor(buffer, at: Int(self.start) + 1)
-            _ = cursor.varint()
-            return cursor.varint()
+            var cursor = PackedValueCursor(buffer, at: Int(self.start) + 1)
+            _ = cursor.readVarint()
+            return cursor.readVarint()
         }
     }
 
     /// The value of a map's entry; nil when absent or when this is not a map.
     public subscript(name: [UInt8]) -> PackedValue? {
-        guard self.tag == PackedTag.map else { return nil }
+        guard self.tag == PackedTypeTag.map else { return nil }
         let found = self.bytes.withUnsafeBytes { buffer -> Range<Int>? in
-            var cursor = PackedCursor(buffer, at: Int(self.start) + 1)
-            _ = cursor.varint()
-            let count = cursor.varint()
-            let search = name.withUnsafeBytes { cursor.find($0, among: count) }
+            var cursor = PackedValueCursor(buffer, at: Int(self.start) + 1)
+            _ = cursor.readVarint()
+            let count = cursor.readVarint()
+            let search = name.withUnsafeBytes { cursor.findEntry($0, among: count) }
             return if case .found(_, let value) = search { value } else { nil }
         }
         return found.map { PackedValue(self.bytes, $0) }
@@ -108,13 +108,13 @@ public struct PackedValue: Equatable, Sendable {
 
     /// A list's element; nil when out of range or when this is not a list.
     public subscript(index: Int) -> PackedValue? {
-        guard self.tag == PackedTag.list, index >= 0 else { return nil }
+        guard self.tag == PackedTypeTag.list, index >= 0 else { return nil }
         let found = self.bytes.withUnsafeBytes { buffer -> Range<Int>? in
-            var cursor = PackedCursor(buffer, at: Int(self.start) + 1)
-            _ = cursor.varint()
-            guard index < cursor.varint() else { return nil }
-            for _ in 0..<index { _ = cursor.value() }
-            return cursor.value()
+            var cursor = PackedValueCursor(buffer, at: Int(self.start) + 1)
+            _ = cursor.readVarint()
+            guard index < cursor.readVarint() else { return nil }
+            for _ in 0..<index { _ = cursor.readValueRange() }
+            return cursor.readValueRange()
         }
         return found.map { PackedValue(self.bytes, $0) }
     }
@@ -122,7 +122,7 @@ public struct PackedValue: Equatable, Sendable {
     public static func == (lhs: Self, rhs: Self) -> Bool {
         lhs.bytes.withUnsafeBytes { left in
             rhs.bytes.withUnsafeBytes { right in
-                ByteOrder.areEqual(
+                ByteComparison.areEqual(
                     UnsafeRawBufferPointer(rebasing: left[lhs.range]),
                     UnsafeRawBufferPointer(rebasing: right[rhs.range])
                 )
@@ -132,10 +132,10 @@ public struct PackedValue: Equatable, Sendable {
 
     /// How two numbers, two strings or two binaries compare; nil for other types and for a pair of
     /// different types.
-    public func order(against other: PackedValue) -> ScalarOrder? {
+    public func compare(to other: PackedValue) -> ScalarOrder? {
         let tag = self.tag
-        guard tag == other.tag, tag > PackedTag.isTrue, tag < PackedTag.list else { return nil }
-        return self.comparePayloads(other, ByteOrder.compare)
+        guard tag == other.tag, tag > PackedTypeTag.isTrue, tag < PackedTypeTag.list else { return nil }
+        return self.comparePayloads(other, ByteComparison.compare)
     }
 
     /// Whether a string (or binary) begins with another string (or binary).
@@ -143,7 +143,7 @@ public struct PackedValue: Equatable, Sendable {
         guard self.tag == prefix.tag, self.type == .string || self.type == .binary else {
             return false
         }
-        return self.comparePayloads(prefix, ByteOrder.hasPrefix)
+        return self.comparePayloads(prefix, ByteComparison.hasPrefix)
     }
 
     /// DynamoDB's `contains`: a substring of a string or binary, a member of a set of its type, or
@@ -151,7 +151,7 @@ public struct PackedValue: Equatable, Sendable {
     public func contains(_ part: PackedValue) -> Bool {
         switch self.type {
         case .string, .binary:
-            self.tag == part.tag && self.comparePayloads(part, ByteOrder.contains)
+            self.tag == part.tag && self.comparePayloads(part, ByteComparison.contains)
         case .stringSet, .numberSet, .binarySet:
             self.type.memberType == part.type && self.hasMember(part)
         case .list: self.elements.contains { $0 == part }
@@ -164,11 +164,11 @@ public struct PackedValue: Equatable, Sendable {
         return self.bytes.withUnsafeBytes { buffer in
             part.bytes.withUnsafeBytes { other in
                 let target = UnsafeRawBufferPointer(rebasing: other[wanted])
-                var cursor = PackedCursor(buffer, at: Int(self.start) + 1)
-                _ = cursor.varint()
-                for _ in 0..<cursor.varint() {
-                    let member = cursor.block()
-                    if ByteOrder.areEqual(cursor.slice(member), target) { return true }
+                var cursor = PackedValueCursor(buffer, at: Int(self.start) + 1)
+                _ = cursor.readVarint()
+                for _ in 0..<cursor.readVarint() {
+                    let member = cursor.readSizedRange()
+                    if ByteComparison.areEqual(cursor.slice(member), target) { return true }
                 }
                 return false
             }

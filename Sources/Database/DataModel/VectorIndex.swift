@@ -8,7 +8,7 @@ import Primitives
 /// It is a class, so that other indexes carry only a nil pointer.
 public final class VectorIndex: Hashable, Sendable {
     /// One attribute of the search schema.
-    public struct Element: Hashable, Sendable {
+    public struct SearchSchemaElement: Hashable, Sendable {
         public var attribute: KeyAttribute
         /// Whether it is the `HASH` attribute rather than an `INLINE_FILTER`.
         public var isHash: Bool
@@ -28,9 +28,9 @@ public final class VectorIndex: Hashable, Sendable {
     public let attribute: [UInt8]
     public let dimensions: Int
     public let distance: VectorDistance
-    public let schema: [Element]
+    public let schema: [SearchSchemaElement]
 
-    public init(attribute: [UInt8], dimensions: Int, distance: VectorDistance, schema: [Element]) {
+    public init(attribute: [UInt8], dimensions: Int, distance: VectorDistance, schema: [SearchSchemaElement]) {
         self.attribute = attribute
         self.dimensions = dimensions
         self.distance = distance
@@ -50,13 +50,13 @@ public final class VectorIndex: Hashable, Sendable {
     // MARK: Items
 
     /// Whether an item has a valid vector, and inline filters of the right types.
-    func accepts(_ item: Item) -> Bool {
-        item[self.attribute] != nil && self.error(in: item) == nil
+    func isIndexable(_ item: Item) -> Bool {
+        item[self.attribute] != nil && self.validationError(in: item) == nil
     }
 
     /// Describes an invalid vector or search attribute in DynamoDB's words; absent ones are valid.
-    func error(in item: Item) -> String? {
-        if let error = item[self.attribute].flatMap(self.error(inVector:)) { return error }
+    func validationError(in item: Item) -> String? {
+        if let error = item[self.attribute].flatMap(self.validationError(inVector:)) { return error }
         for element in self.schema {
             let expected = element.attribute.type.attributeType
             guard let actual = item[element.attribute.name]?.type, actual != expected else {
@@ -68,7 +68,7 @@ public final class VectorIndex: Hashable, Sendable {
         return nil
     }
 
-    private func error(inVector value: PackedValue) -> String? {
+    private func validationError(inVector value: PackedValue) -> String? {
         var name: String { String(decoding: self.attribute, as: UTF8.self) }
         let expected = "Expected: 32-bit floating point number"
         guard value.type == .list else {
@@ -90,15 +90,15 @@ public final class VectorIndex: Hashable, Sendable {
     }
 
     /// The bytes by which a valid vector counts for less as floats than as a list of numbers.
-    public func bytesSaved(in item: Item) -> Int {
-        guard let value = item[self.attribute], self.error(inVector: value) == nil else { return 0 }
+    public func bytesSavedAsFloats(in item: Item) -> Int {
+        guard let value = item[self.attribute], self.validationError(inVector: value) == nil else { return 0 }
         return value.storedSize - 4 * self.dimensions
     }
 
     // MARK: Entries
 
     /// Replaces the list of numbers in an accepted item by its floats.
-    func packing(_ item: Item) -> Item {
+    func encodingVector(in item: Item) -> Item {
         guard let list = item[self.attribute] else { return item }
         var bytes: [UInt8] = []
         bytes.reserveCapacity(4 * self.dimensions)
@@ -108,11 +108,11 @@ public final class VectorIndex: Hashable, Sendable {
             }
             withUnsafeBytes(of: float.bitPattern.littleEndian) { bytes.append(contentsOf: $0) }
         }
-        return item.setting(self.attribute, .binary(bytes))
+        return item.settingAttribute(self.attribute, to: .binary(bytes))
     }
 
     /// Returns the vector of an entry; nil if the item is not an entry of this index.
-    public func floats(of entry: Item) -> [Float]? {
+    public func readVector(from entry: Item) -> [Float]? {
         guard let value = entry[self.attribute], value.type == .binary,
             value.payload.count == 4 * self.dimensions
         else { return nil }
@@ -126,11 +126,11 @@ public final class VectorIndex: Hashable, Sendable {
     }
 
     /// Replaces the floats in an entry by the shortest decimal numbers that round to them.
-    public func unpacking(_ entry: Item) -> Item {
-        let numbers = (self.floats(of: entry) ?? []).map {
+    public func decodingVector(in entry: Item) -> Item {
+        let numbers = (self.readVector(from: entry) ?? []).map {
             (try? DecimalNumber(text: $0.description)).map(AttributeValue.number) ?? .null
         }
-        return entry.setting(self.attribute, .list(numbers))
+        return entry.settingAttribute(self.attribute, to: .list(numbers))
     }
 
     // MARK: Coding
@@ -139,30 +139,30 @@ public final class VectorIndex: Hashable, Sendable {
     static let tag: UInt8 = 140
 
     func encode(into writer: inout ByteWriter) {
-        writer.u8(Self.tag)
-        writer.block(self.attribute)
-        writer.u16(UInt16(self.dimensions))
-        writer.u8(self.distance.rawValue)
-        writer.list(self.schema) { writer, element in
-            writer.block(element.attribute.name)
-            writer.u8(element.attribute.type.rawValue)
-            writer.bool(element.isHash)
+        writer.writeU8(Self.tag)
+        writer.writeSizedBytes(self.attribute)
+        writer.writeU16(UInt16(self.dimensions))
+        writer.writeU8(self.distance.rawValue)
+        writer.writeList(self.schema) { writer, element in
+            writer.writeSizedBytes(element.attribute.name)
+            writer.writeU8(element.attribute.type.rawValue)
+            writer.writeBool(element.isHash)
         }
     }
 
     /// Reads what follows the tag.
     static func decode(from reader: inout ByteReader) throws(DecodingError) -> VectorIndex {
-        let (attribute, dimensions) = (try reader.block(), Int(try reader.u16()))
-        guard let distance = VectorDistance(rawValue: try reader.u8()),
+        let (attribute, dimensions) = (try reader.readSizedBytes(), Int(try reader.readU16()))
+        guard let distance = VectorDistance(rawValue: try reader.readU8()),
             (1...Self.dimensionsMax).contains(dimensions)
         else { throw DecodingError(offset: reader.offset) }
-        var schema: [Element] = []
-        for _ in 0..<(try reader.count()) {
-            let name = try reader.block()
-            guard let type = ScalarKeyType(rawValue: try reader.u8()) else {
+        var schema: [SearchSchemaElement] = []
+        for _ in 0..<(try reader.readCount()) {
+            let name = try reader.readSizedBytes()
+            guard let type = ScalarKeyType(rawValue: try reader.readU8()) else {
                 throw DecodingError(offset: reader.offset)
             }
-            schema.append(Element(KeyAttribute(name: name, type: type), isHash: try reader.bool()))
+            schema.append(SearchSchemaElement(KeyAttribute(name: name, type: type), isHash: try reader.readBool()))
         }
         return VectorIndex(
             attribute: attribute,

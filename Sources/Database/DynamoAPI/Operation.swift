@@ -37,7 +37,7 @@ public indirect enum Operation: Equatable, Sendable {
     }
 
     /// Returns a copy whose response reports item versions, where the operation supports that.
-    public func reportingVersions() -> Operation {
+    public func withItemVersionReporting() -> Operation {
         switch self {
         case .write(var write):
             write.options.reportsVersions = true

@@ -46,7 +46,7 @@ public struct ServiceError: Error, Equatable, Sendable {
         var item: Item?
         var version: ItemVersionInfo?
         var reasons: [CancellationReason] = []
-        var throttles: [Throttle] = []
+        var throttles: [ThrottlingReason] = []
     }
 
     /// The fields are boxed because every `try` on the request path moves the error.
@@ -80,7 +80,7 @@ public struct ServiceError: Error, Equatable, Sendable {
         set { self.fields.value.reasons = newValue }
     }
     /// `ThrottlingReasons`.
-    var throttles: [Throttle] {
+    var throttles: [ThrottlingReason] {
         get { self.fields.value.throttles }
         set { self.fields.value.throttles = newValue }
     }
@@ -191,7 +191,7 @@ extension ServiceError {
     )
 
     /// Returns the error of a Query or Scan on an unknown index.
-    public static func noIndex(_ name: String) -> ServiceError {
+    public static func indexNotFound(_ name: String) -> ServiceError {
         .validation("The table does not have the specified index: \(name)")
     }
 
@@ -247,7 +247,7 @@ extension ServiceError {
     public static let internalServer = ServiceError(.internalServer, "Internal server error")
 
     /// The error for specifying provisioned throughput on an on-demand table.
-    public static let throughputOnDemand = ServiceError.invalid(
+    public static let throughputOnDemand = ServiceError.invalidParameter(
         "Neither ReadCapacityUnits nor "
             + "WriteCapacityUnits can be specified when BillingMode is PAY_PER_REQUEST"
     )

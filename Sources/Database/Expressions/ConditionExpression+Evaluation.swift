@@ -18,17 +18,17 @@ extension ConditionExpression {
             return self.evaluateNode(Int(left), item) || self.evaluateNode(Int(right), item)
         case .not(let inner): return !self.evaluateNode(Int(inner), item)
         case .compare(let comparator, let left, let right):
-            return Self.compare(comparator, self.value(left, item), self.value(right, item))
+            return Self.compare(comparator, self.evaluateOperand(left, on: item), self.evaluateOperand(right, on: item))
         case .between(let operand, let low, let high):
-            guard let value = self.value(operand, item), let low = self.value(low, item),
-                let high = self.value(high, item)
+            guard let value = self.evaluateOperand(operand, on: item), let low = self.evaluateOperand(low, on: item),
+                let high = self.evaluateOperand(high, on: item)
             else { return false }
             return Self.compare(.greaterOrEqual, value, low)
                 && Self.compare(.lessOrEqual, value, high)
         case .isIn(let operand, let start, let count):
-            guard let value = self.value(operand, item) else { return false }
+            guard let value = self.evaluateOperand(operand, on: item) else { return false }
             for position in Int(start)..<Int(start) + Int(count)
-            where self.value(self.lists[position], item) == value {
+            where self.evaluateOperand(self.lists[position], on: item) == value {
                 return true
             }
             return false
@@ -37,13 +37,13 @@ extension ConditionExpression {
             return Self.binarySearch(for: value, in: self.values[Int(start)..<Int(start) + Int(count)])
         case .attributeExists(let path): return self.paths.value(at: path, in: item) != nil
         case .attributeNotExists(let path): return self.paths.value(at: path, in: item) == nil
-        case .attributeType(let operand, let type): return self.value(operand, item)?.type == type
+        case .attributeType(let operand, let type): return self.evaluateOperand(operand, on: item)?.type == type
         case .beginsWith(let operand, let prefix):
-            guard let value = self.value(operand, item), let prefix = self.value(prefix, item)
+            guard let value = self.evaluateOperand(operand, on: item), let prefix = self.evaluateOperand(prefix, on: item)
             else { return false }
             return value.hasPrefix(prefix)
         case .contains(let operand, let part):
-            guard let value = self.value(operand, item), let part = self.value(part, item) else {
+            guard let value = self.evaluateOperand(operand, on: item), let part = self.evaluateOperand(part, on: item) else {
                 return false
             }
             return value.contains(part)
@@ -55,7 +55,7 @@ extension ConditionExpression {
         var (low, high) = (ascending.startIndex, ascending.endIndex)
         while low < high {
             let middle = low + (high - low) / 2
-            guard let order = value.order(against: ascending[middle]) else { return false }
+            guard let order = value.compare(to: ascending[middle]) else { return false }
             switch order {
             case .less: high = middle
             case .equal: return true
@@ -65,19 +65,19 @@ extension ConditionExpression {
         return false
     }
 
-    private func value(_ operand: Operand, _ item: Item?) -> PackedValue? {
+    private func evaluateOperand(_ operand: Operand, on item: Item?) -> PackedValue? {
         switch operand {
         case .path(let path): self.paths.value(at: path, in: item)
         case .value(let index): self.values[Int(index)]
-        case .sizeOfPath(let path): Self.size(of: self.paths.value(at: path, in: item))
-        case .sizeOfValue(let index): Self.size(of: self.values[Int(index)])
+        case .sizeOfPath(let path): Self.evaluateSize(of: self.paths.value(at: path, in: item))
+        case .sizeOfValue(let index): Self.evaluateSize(of: self.values[Int(index)])
         case .truth(let node): PackedValue(.bool(self.evaluateNode(Int(node), item)))
         case .invalid: preconditionFailure("a condition with a mistake was evaluated")
         }
     }
 
     /// The size as a number; numbers, Booleans and null have none.
-    private static func size(of value: PackedValue?) -> PackedValue? {
+    private static func evaluateSize(of value: PackedValue?) -> PackedValue? {
         guard let value else { return nil }
         switch value.type {
         case .number, .bool, .null: return nil
@@ -96,7 +96,7 @@ extension ConditionExpression {
         case .notEqual: return left == nil || left != right
         case .less, .lessOrEqual, .greater, .greaterOrEqual: break
         }
-        guard let left, let right, let order = left.order(against: right) else { return false }
+        guard let left, let right, let order = left.compare(to: right) else { return false }
         return switch comparator {
         case .less: order == .less
         case .lessOrEqual: order != .greater

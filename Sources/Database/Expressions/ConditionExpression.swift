@@ -13,7 +13,7 @@ public final class ConditionExpression: Sendable {
     let nodes: [ConditionNode]
     /// Operands on the right of `IN`, one list after the other.
     let lists: [Operand]
-    let paths: PathTable
+    let paths: DocumentPathTable
     /// The request's expression attribute values.
     let values: [PackedValue]
     /// The index of the tree's root node.
@@ -22,7 +22,7 @@ public final class ConditionExpression: Sendable {
     init(
         nodes: [ConditionNode],
         lists: [Operand],
-        paths: PathTable,
+        paths: DocumentPathTable,
         values: [PackedValue],
         root: Int
     ) {
@@ -39,7 +39,7 @@ public final class ConditionExpression: Sendable {
     public convenience init(
         parsing text: [UInt8],
         kind: ExpressionKind = .condition,
-        _ substitutions: inout Substitutions
+        _ substitutions: inout ExpressionPlaceholders
     ) throws(ExpressionError) {
         var parser = try ConditionParser(text, kind, &substitutions)
         defer { swap(&substitutions, &parser.core.substitutions) }

@@ -4,27 +4,27 @@ import Primitives
 /// Parses conditions by recursive descent.
 ///
 /// Parentheses may hold a condition or an operand, depending on what follows. The same functions
-/// therefore parse both, and the ``Parsed`` result is checked where it is used.
+/// therefore parse both, and the ``ConditionOrOperand`` result is checked where it is used.
 struct ConditionParser: ~Copyable {
     var core: Parser
     private(set) var nodes: [ConditionNode] = []
     private(set) var lists: [Operand] = []
 
     /// A parsed condition or operand.
-    private enum Parsed {
+    private enum ConditionOrOperand {
         /// A node's index.
         case condition(UInt16)
         /// A call of a function that is a condition: its node, and its name for error texts.
         case call(UInt16, name: Token)
         case operand(Operand)
-        /// A call of `size`: an operand, but not a mere path.
+        /// A call of `makeSizeOperand`: an operand, but not a mere path.
         case size(Operand, name: Token)
     }
 
     init(
         _ text: [UInt8],
         _ kind: ExpressionKind,
-        _ substitutions: inout Substitutions
+        _ substitutions: inout ExpressionPlaceholders
     ) throws(ExpressionError) {
         self.core = try Parser(text, kind, .condition, &substitutions)
         self.nodes.reserveCapacity(4)
@@ -32,90 +32,90 @@ struct ConditionParser: ~Copyable {
 
     /// Parses the whole text and returns the index of the root node.
     mutating func parse() throws(ExpressionError) -> Int {
-        let root = try self.asCondition(self.disjunction())
-        try self.core.finish()
+        let root = try self.requireCondition(self.parseOr())
+        try self.core.finishParsing()
         return Int(root)
     }
 
-    private mutating func add(_ node: ConditionNode) -> UInt16 {
+    private mutating func addNode(_ node: ConditionNode) -> UInt16 {
         self.nodes.append(node)
         return UInt16(self.nodes.count - 1)
     }
 
     // MARK: Conditions
 
-    private mutating func disjunction() throws(ExpressionError) -> Parsed {
-        var left = try self.conjunction()
+    private mutating func parseOr() throws(ExpressionError) -> ConditionOrOperand {
+        var left = try self.parseAnd()
         while self.core.token.kind == .or {
-            let first = try self.asCondition(left, of: "OR")
+            let first = try self.requireCondition(left, of: "OR")
             self.core.countOperator()
             self.core.advance()
-            let second = try self.asCondition(self.conjunction(), of: "OR")
-            left = .condition(self.add(.or(first, second)))
+            let second = try self.requireCondition(self.parseAnd(), of: "OR")
+            left = .condition(self.addNode(.or(first, second)))
         }
         return left
     }
 
-    private mutating func conjunction() throws(ExpressionError) -> Parsed {
-        var left = try self.negation()
+    private mutating func parseAnd() throws(ExpressionError) -> ConditionOrOperand {
+        var left = try self.parseNot()
         while self.core.token.kind == .and {
-            let first = try self.asCondition(left, of: "AND")
+            let first = try self.requireCondition(left, of: "AND")
             self.core.countOperator()
             self.core.advance()
-            let second = try self.asCondition(self.negation(), of: "AND")
-            left = .condition(self.add(.and(first, second)))
+            let second = try self.requireCondition(self.parseNot(), of: "AND")
+            left = .condition(self.addNode(.and(first, second)))
         }
         return left
     }
 
-    private mutating func negation() throws(ExpressionError) -> Parsed {
-        guard self.core.token.kind == .not else { return try self.comparison() }
+    private mutating func parseNot() throws(ExpressionError) -> ConditionOrOperand {
+        guard self.core.token.kind == .not else { return try self.parseComparison() }
         self.core.countOperator()
         self.core.advance()
         try self.core.increaseDepth()
-        let inner = try self.asCondition(self.negation(), of: "NOT")
+        let inner = try self.requireCondition(self.parseNot(), of: "NOT")
         self.core.decreaseDepth()
-        return .condition(self.add(.not(inner)))
+        return .condition(self.addNode(.not(inner)))
     }
 
     /// An operand with a comparison after it, or whatever else stands here.
-    private mutating func comparison() throws(ExpressionError) -> Parsed {
-        let left = try self.primary()
+    private mutating func parseComparison() throws(ExpressionError) -> ConditionOrOperand {
+        let left = try self.parsePrimary()
         let token = self.core.token
         if let comparator = Comparator(token.kind) {
-            let first = try self.asOperand(left)
+            let first = try self.requireOperand(left)
             self.core.countOperator()
             self.core.advance()
-            let second = try self.operand()
+            let second = try self.parseOperand()
             self.checkComparison(comparator, first, second)
-            return .condition(self.add(.compare(comparator, first, second)))
+            return .condition(self.addNode(.compare(comparator, first, second)))
         }
         switch token.kind {
-        case .between: return try self.between(self.asOperand(left))
-        case .in: return try self.parseIn(self.asOperand(left))
+        case .between: return try self.parseBetween(self.requireOperand(left))
+        case .in: return try self.parseIn(self.requireOperand(left))
         default: return left
         }
     }
 
-    private mutating func between(_ value: Operand) throws(ExpressionError) -> Parsed {
+    private mutating func parseBetween(_ value: Operand) throws(ExpressionError) -> ConditionOrOperand {
         self.core.countOperator()
         self.core.advance()
-        let low = try self.operand()
+        let low = try self.parseOperand()
         try self.core.expect(.and)
-        let high = try self.operand()
-        self.checkBetween(value, low, high)
-        return .condition(self.add(.between(value, low, high)))
+        let high = try self.parseOperand()
+        self.checkBetween(value, low: low, high: high)
+        return .condition(self.addNode(.between(value, low, high)))
     }
 
-    private mutating func parseIn(_ value: Operand) throws(ExpressionError) -> Parsed {
+    private mutating func parseIn(_ value: Operand) throws(ExpressionError) -> ConditionOrOperand {
         self.core.countOperator()
         self.core.advance()
         try self.core.expect(.leftParenthesis)
         let start = self.lists.count
         repeat {
-            let member = try self.operand()
+            let member = try self.parseOperand()
             self.lists.append(member)
-            self.checkDistinct("IN", value, member)
+            self.checkOperandsDiffer("IN", value, member)
         } while self.core.accept(.comma)
         try self.core.expect(.rightParenthesis)
         let count = self.lists.count - start
@@ -125,34 +125,34 @@ struct ConditionParser: ~Copyable {
                 "The IN operator is provided with too many operands; number of operands: \(count)"
             )
         }
-        return .condition(self.add(.isIn(value, start: UInt16(start), count: UInt16(count))))
+        return .condition(self.addNode(.isIn(value, start: UInt16(start), count: UInt16(count))))
     }
 
     // MARK: Operands
 
     /// A parenthesis with anything in it, a call, a value or a path.
-    private mutating func primary() throws(ExpressionError) -> Parsed {
+    private mutating func parsePrimary() throws(ExpressionError) -> ConditionOrOperand {
         guard self.core.token.kind == .leftParenthesis else { return try self.parseAtom() }
         let open = self.core.token.start
         try self.core.increaseDepth()
         self.core.advance()
-        let inner = try self.disjunction()
+        let inner = try self.parseOr()
         try self.core.closeParenthesis(openedAt: open)
         if case .operand(.path(let path)) = inner { return .operand(try self.parsePathSuffix(path)) }
         return inner
     }
 
     /// An operand where nothing else may stand.
-    private mutating func operand() throws(ExpressionError) -> Operand {
+    private mutating func parseOperand() throws(ExpressionError) -> Operand {
         guard self.core.token.kind == .leftParenthesis else {
-            return try self.asOperand(self.parseAtom())
+            return try self.requireOperand(self.parseAtom())
         }
         let open = self.core.token.start
         try self.core.increaseDepth()
         self.core.advance()
         // In a statement whole conditions may be compared.
         let inner =
-            try self.core.isPartiQL ? self.asOperand(self.disjunction()) : self.operand()
+            try self.core.isPartiQL ? self.requireOperand(self.parseOr()) : self.parseOperand()
         try self.core.closeParenthesis(openedAt: open)
         if case .path(let path) = inner { return try self.parsePathSuffix(path) }
         return inner
@@ -161,30 +161,30 @@ struct ConditionParser: ~Copyable {
     /// A path that was in parentheses, with what follows them: `(a).b`.
     private mutating func parsePathSuffix(_ path: PathReference) throws(ExpressionError) -> Operand {
         var path = path
-        try self.core.continuePath(&path)
+        try self.core.parsePathSuffix(&path)
         return .path(path)
     }
 
-    private mutating func parseAtom() throws(ExpressionError) -> Parsed {
+    private mutating func parseAtom() throws(ExpressionError) -> ConditionOrOperand {
         let token = self.core.token
         switch token.kind {
         case .value:
             self.core.advance()
-            return .operand(self.core.valueIndex(token).map { .value($0) } ?? .invalid)
+            return .operand(self.core.resolveValuePlaceholder(token).map { .value($0) } ?? .invalid)
         case .identifier:
             self.core.advance()
-            if self.core.token.kind == .leftParenthesis { return try self.call(token) }
-            return .operand(.path(try self.core.path(beginningWith: token)))
+            if self.core.token.kind == .leftParenthesis { return try self.parseFunctionCall(token) }
+            return .operand(.path(try self.core.parsePath(beginningWith: token)))
         case .name:
             self.core.advance()
-            return .operand(.path(try self.core.path(beginningWith: token)))
+            return .operand(.path(try self.core.parsePath(beginningWith: token)))
         default: throw self.core.syntaxError()
         }
     }
 
     /// Requires a parse result to be a condition, optionally as an argument of the named operator.
-    private mutating func asCondition(
-        _ parsed: Parsed,
+    private mutating func requireCondition(
+        _ parsed: ConditionOrOperand,
         of operatorName: String? = nil
     ) throws(ExpressionError) -> UInt16 {
         switch parsed {
@@ -196,12 +196,12 @@ struct ConditionParser: ~Copyable {
             } else {
                 self.recordMisplacedFunction(name)
             }
-            return self.add(.invalid)
+            return self.addNode(.invalid)
         }
     }
 
     /// Requires a parse result to be an operand.
-    private mutating func asOperand(_ parsed: Parsed) throws(ExpressionError) -> Operand {
+    private mutating func requireOperand(_ parsed: ConditionOrOperand) throws(ExpressionError) -> Operand {
         switch parsed {
         case .operand(let operand), .size(let operand, _): return operand
         case .condition(let node) where self.core.isPartiQL: return .truth(node)
@@ -214,7 +214,7 @@ struct ConditionParser: ~Copyable {
     }
 
     private mutating func recordMisplacedFunction(_ name: Token) {
-        let name = text(self.core.bytes(of: name))
+        let name = decodeUTF8(self.core.bytes(of: name))
         self.core.recordError(
             .misplacedFunction,
             "The function is not allowed to be used this way in an expression; function: \(name)"
@@ -224,7 +224,7 @@ struct ConditionParser: ~Copyable {
     // MARK: Functions
 
     /// A call whose name is consumed; the current token is the parenthesis.
-    private mutating func call(_ name: Token) throws(ExpressionError) -> Parsed {
+    private mutating func parseFunctionCall(_ name: Token) throws(ExpressionError) -> ConditionOrOperand {
         self.core.countOperator()
         try self.core.increaseDepth()
         self.core.advance()
@@ -233,7 +233,7 @@ struct ConditionParser: ~Copyable {
         var count = 0
         // Only a statement's text may hold a call of nothing.
         while !self.core.isPartiQL || self.core.token.kind != .rightParenthesis {
-            let argument = try self.operand()
+            let argument = try self.parseOperand()
             if count == 0 { first = argument } else if count == 1 { second = argument }
             count += 1
             guard self.core.accept(.comma) else { break }
@@ -242,32 +242,32 @@ struct ConditionParser: ~Copyable {
         self.core.decreaseDepth()
 
         guard let function = ConditionFunction(self.core.bytes(of: name)) else {
-            let message = self.unknownFunction(name)
+            let message = self.unknownFunctionMessage(name)
             self.core.recordError(.unknownFunction, message)
-            return .call(self.add(.invalid), name: name)
+            return .call(self.addNode(.invalid), name: name)
         }
         guard count == function.operandCount else {
             self.core.recordOperandCountError(function.name, count)
             return function == .size
-                ? .size(.invalid, name: name) : .call(self.add(.invalid), name: name)
+                ? .size(.invalid, name: name) : .call(self.addNode(.invalid), name: name)
         }
         switch function {
-        case .size: return .size(self.size(of: first), name: name)
+        case .size: return .size(self.makeSizeOperand(of: first), name: name)
         case .attributeExists, .attributeNotExists, .attributeType, .beginsWith, .contains:
-            let node = self.node(function, first, second)
-            return .call(self.add(node), name: name)
+            let node = self.makeFunctionNode(function, first: first, second: second)
+            return .call(self.addNode(node), name: name)
         }
     }
 
-    private func unknownFunction(_ name: Token) -> String {
-        let name = text(self.core.bytes(of: name))
+    private func unknownFunctionMessage(_ name: Token) -> String {
+        let name = decodeUTF8(self.core.bytes(of: name))
         if name == "if_not_exists" || name == "list_append" {
             return "The function is not allowed in a condition expression; function: \(name)"
         }
         return "Invalid function name; function: \(name)"
     }
 
-    private mutating func size(of operand: Operand) -> Operand {
+    private mutating func makeSizeOperand(of operand: Operand) -> Operand {
         switch operand {
         case .path(let path): return .sizeOfPath(path)
         case .value(let index):
@@ -283,39 +283,39 @@ struct ConditionParser: ~Copyable {
         return .invalid
     }
 
-    private mutating func node(
+    private mutating func makeFunctionNode(
         _ function: ConditionFunction,
-        _ first: Operand,
-        _ second: Operand
+        first: Operand,
+        second: Operand
     ) -> ConditionNode {
         switch function {
         case .attributeExists, .attributeNotExists:
             guard case .path(let path) = first else {
-                if first != .invalid { self.core.recordPathRequired(function.name) }
+                if first != .invalid { self.core.recordPathRequiredError(function.name) }
                 return .invalid
             }
             return function == .attributeExists ? .attributeExists(path) : .attributeNotExists(path)
-        case .attributeType: return self.attributeType(first, second)
+        case .attributeType: return self.makeAttributeTypeNode(first, second)
         case .beginsWith:
-            self.checkDistinct(function.name, first, second)
+            self.checkOperandsDiffer(function.name, first, second)
             for operand in [first, second] {
-                if let type = self.type(of: operand), type != .string, type != .binary {
+                if let type = self.staticType(of: operand), type != .string, type != .binary {
                     self.recordTypeError(function.name, type)
                 }
             }
             return .beginsWith(first, second)
         case .contains:
-            self.checkDistinct(function.name, first, second)
+            self.checkOperandsDiffer(function.name, first, second)
             return .contains(first, second)
         case .size: return .invalid
         }
     }
 
-    private mutating func attributeType(_ first: Operand, _ second: Operand) -> ConditionNode {
-        self.checkDistinct("attribute_type", first, second)
+    private mutating func makeAttributeTypeNode(_ first: Operand, _ second: Operand) -> ConditionNode {
+        self.checkOperandsDiffer("attribute_type", first, second)
         guard case .value(let index) = second else {
             if second != .invalid {
-                let type = self.type(of: second)?.code ?? "{NS,SS,L,BS,N,M,B,BOOL,NULL,S}"
+                let type = self.staticType(of: second)?.code ?? "{NS,SS,L,BS,N,M,B,BOOL,NULL,S}"
                 self.core.recordTypeError("attribute_type", type)
             }
             return .invalid
@@ -332,7 +332,7 @@ struct ConditionParser: ~Copyable {
                     ? "S,SS,N,NS,B,BS,BOOL,NULL,L,M" : "B,NULL,SS,BOOL,L,BS,N,NS,S,M"
             self.core.recordError(
                 .semantic,
-                "Invalid attribute type name found; type: \(text(code)), valid types: {\(types)}"
+                "Invalid attribute type name found; type: \(decodeUTF8(code)), valid types: {\(types)}"
             )
             return .invalid
         }
@@ -344,7 +344,7 @@ struct ConditionParser: ~Copyable {
 
 extension ConditionParser {
     /// Returns an operand's type if it is known without an item.
-    private func type(of operand: Operand) -> AttributeType? {
+    private func staticType(of operand: Operand) -> AttributeType? {
         switch operand {
         case .value(let index): self.core.type(ofValue: index)
         case .sizeOfPath, .sizeOfValue: .number
@@ -358,7 +358,7 @@ extension ConditionParser {
     }
 
     /// Records an error if a path is compared with itself.
-    private mutating func checkDistinct(_ name: String, _ one: Operand, _ two: Operand) {
+    private mutating func checkOperandsDiffer(_ name: String, _ one: Operand, _ two: Operand) {
         guard case .path(let first) = one, case .path(let second) = two,
             self.core.paths.areEqual(first, second)
         else { return }
@@ -375,30 +375,30 @@ extension ConditionParser {
         _ first: Operand,
         _ second: Operand
     ) {
-        self.checkDistinct(comparator.rawValue, first, second)
+        self.checkOperandsDiffer(comparator.rawValue, first, second)
         guard comparator.isOrdering else { return }
-        self.checkOrdered(comparator.rawValue, first)
-        self.checkOrdered(comparator.rawValue, second)
+        self.checkOrderableType(comparator.rawValue, operand: first)
+        self.checkOrderableType(comparator.rawValue, operand: second)
     }
 
     /// Records an error for an operand that is not a number, string or binary.
-    private mutating func checkOrdered(_ name: String, _ operand: Operand) {
-        guard let type = self.type(of: operand) else { return }
+    private mutating func checkOrderableType(_ name: String, operand: Operand) {
+        guard let type = self.staticType(of: operand) else { return }
         if type != .number && type != .string && type != .binary { self.recordTypeError(name, type) }
     }
 
     /// Records an error for `BETWEEN` bounds that no value can satisfy.
-    private mutating func checkBetween(_ value: Operand, _ low: Operand, _ high: Operand) {
-        self.checkDistinct("BETWEEN", value, low)
-        self.checkDistinct("BETWEEN", value, high)
-        for operand in [value, low, high] { self.checkOrdered("BETWEEN", operand) }
+    private mutating func checkBetween(_ value: Operand, low: Operand, high: Operand) {
+        self.checkOperandsDiffer("BETWEEN", value, low)
+        self.checkOperandsDiffer("BETWEEN", value, high)
+        for operand in [value, low, high] { self.checkOrderableType("BETWEEN", operand: operand) }
         guard case .value(let lower) = low, case .value(let upper) = high else { return }
         let from = self.core.substitutions.values[Int(lower)]
         let to = self.core.substitutions.values[Int(upper)]
         let requirement: String
         if from.type != to.type {
             requirement = "same data type for lower and upper bounds"
-        } else if from.order(against: to) == .greater {
+        } else if from.compare(to: to) == .greater {
             requirement = "upper bound to be greater than or equal to lower bound"
         } else {
             return
@@ -406,18 +406,18 @@ extension ConditionParser {
         self.core.recordError(
             .semantic,
             "The BETWEEN operator requires \(requirement); lower bound operand: "
-                + "AttributeValue: {\(Self.description(of: from))}, upper bound operand: "
-                + "AttributeValue: {\(Self.description(of: to))}"
+                + "AttributeValue: {\(Self.formatForError(from))}, upper bound operand: "
+                + "AttributeValue: {\(Self.formatForError(to))}"
         )
     }
 
     /// Formats a scalar as DynamoDB does in errors: `N:1`.
-    private static func description(of value: PackedValue) -> String {
+    private static func formatForError(_ value: PackedValue) -> String {
         let content =
             switch value.unpacked() {
-            case .number(let number): text(number.text)
-            case .string(let string): text(string)
-            case .binary(let bytes): text(Base64.encoded(bytes))
+            case .number(let number): decodeUTF8(number.text)
+            case .string(let string): decodeUTF8(string)
+            case .binary(let bytes): decodeUTF8(Base64.encoded(bytes))
             case .null, .bool, .list, .map, .stringSet, .numberSet, .binarySet: ""
             }
         return "\(value.type.code):\(content)"

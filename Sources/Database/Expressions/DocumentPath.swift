@@ -10,7 +10,7 @@ enum PathElement: Equatable, Sendable {
     /// The element as error texts show it.
     var description: String {
         switch self {
-        case .name(let name): text(name)
+        case .name(let name): decodeUTF8(name)
         case .index(let index): "[\(index)]"
         }
     }
@@ -22,7 +22,7 @@ enum PathElement: Equatable, Sendable {
         case (.index, .name): true
         case (.name, .index): false
         // Equality first: it is instant for the many paths that begin with one long `#name`.
-        case (.name(let left), .name(let right)): left != right && ByteOrder.isLess(left, right)
+        case (.name(let left), .name(let right)): left != right && ByteComparison.isLess(left, right)
         }
     }
 }
@@ -39,27 +39,27 @@ struct PathReference: Equatable, Sendable {
 }
 
 /// The elements of an expression's paths, one path after the other.
-struct PathTable: Sendable {
+struct DocumentPathTable: Sendable {
     private(set) var elements: [PathElement] = []
 
     subscript(path: PathReference) -> ArraySlice<PathElement> { self.elements[path.range] }
 
     /// Begins a path with its attribute's name.
-    mutating func begin(with name: [UInt8]) -> PathReference {
+    mutating func beginPath(with name: [UInt8]) -> PathReference {
         if self.elements.isEmpty { self.elements.reserveCapacity(8) }
         self.elements.append(.name(name))
         return PathReference(start: UInt16(self.elements.count - 1), count: 1)
     }
 
     /// Lengthens the path that was begun last.
-    mutating func extend(_ path: inout PathReference, by element: PathElement) {
+    mutating func extendPath(_ path: inout PathReference, by element: PathElement) {
         precondition(path.range.upperBound == self.elements.count, "only the last path grows")
         self.elements.append(element)
         path.count += 1
     }
 
     /// The attribute that a path begins with.
-    func attribute(of path: PathReference) -> [UInt8] {
+    func rootAttribute(of path: PathReference) -> [UInt8] {
         guard case .name(let name) = self.elements[Int(path.start)] else {
             preconditionFailure("a path begins with a name")
         }
@@ -89,7 +89,7 @@ struct PathTable: Sendable {
 
     /// The value in an item that a path leads to, or nil.
     func value(at path: PathReference, in item: Item?) -> PackedValue? {
-        guard let item, var value = item[self.attribute(of: path)] else { return nil }
+        guard let item, var value = item[self.rootAttribute(of: path)] else { return nil }
         for element in self[path].dropFirst() {
             let next: PackedValue? =
                 switch element {
@@ -104,7 +104,7 @@ struct PathTable: Sendable {
 }
 
 /// How two paths of one projection or update exclude each other.
-enum PathClash: Sendable {
+enum PathConflict: Sendable {
     /// The paths are equal, or one is a prefix of the other.
     case overlap
     /// One path treats a value as a list and the other as a map.
@@ -113,8 +113,8 @@ enum PathClash: Sendable {
     var verb: String { "\(self)" }
 }
 
-extension PathTable {
-    func clash(_ one: PathReference, _ two: PathReference) -> PathClash? {
+extension DocumentPathTable {
+    func findConflict(between one: PathReference, and two: PathReference) -> PathConflict? {
         for (left, right) in zip(self[one], self[two]) {
             switch (left, right) {
             case (.name, .index), (.index, .name): return .conflict
@@ -128,10 +128,10 @@ extension PathTable {
     ///
     /// Many paths are sorted first: paths with a common beginning then are neighbours, and a
     /// hostile text cannot make this quadratic.
-    func firstClash(
+    func firstConflict(
         among paths: [PathReference]
-    ) -> (kind: PathClash, one: PathReference, two: PathReference)? {
-        if paths.count == 2, let kind = self.clash(paths[0], paths[1]) {
+    ) -> (kind: PathConflict, one: PathReference, two: PathReference)? {
+        if paths.count == 2, let kind = self.findConflict(between: paths[0], and: paths[1]) {
             return (kind, paths[0], paths[1])
         }
         guard paths.count > 2 else { return nil }
@@ -140,7 +140,7 @@ extension PathTable {
             let order = paths.indices.sorted { self.isLess(paths[$0], paths[$1]) }
             for (left, right) in zip(order, order.dropFirst()) {
                 let pair = (paths[min(left, right)], paths[max(left, right)])
-                switch self.clash(pair.0, pair.1) {
+                switch self.findConflict(between: pair.0, and: pair.1) {
                 case .overlap: return (.overlap, pair.0, pair.1)
                 case .conflict: conflict = conflict ?? pair
                 case nil: continue
@@ -149,7 +149,7 @@ extension PathTable {
         } else {
             for right in paths.indices {
                 for left in 0..<right {
-                    switch self.clash(paths[left], paths[right]) {
+                    switch self.findConflict(between: paths[left], and: paths[right]) {
                     case .overlap: return (.overlap, paths[left], paths[right])
                     case .conflict: conflict = conflict ?? (paths[left], paths[right])
                     case nil: continue

@@ -3,16 +3,16 @@ public import DataModel
 /// Restricts the use of key attributes in expressions.
 ///
 /// Expressions may read them, but may not use paths into them, filter a query by them or update
-/// them (``UpdateExpression/check(schema:)``).
-extension PathTable {
+/// them.
+extension DocumentPathTable {
     /// Rejects paths into a key attribute, which is always a scalar.
-    func check(_ paths: [PathReference], _ schema: KeySchema) throws(ExpressionError) {
+    func rejectPathsIntoKeys(_ paths: [PathReference], schema: KeySchema) throws(ExpressionError) {
         for path in paths where path.count > 1 {
-            let name = self.attribute(of: path)
+            let name = self.rootAttribute(of: path)
             guard schema.isKey(name) else { continue }
             throw ExpressionError(
                 "Key attributes must be scalars; list random access '[]' and map lookup '.' are "
-                    + "not allowed: Key: \(text(name))"
+                    + "not allowed: Key: \(decodeUTF8(name))"
             )
         }
     }
@@ -20,8 +20,8 @@ extension PathTable {
 
 extension ConditionExpression {
     /// Rejects paths into key attributes.
-    public func check(schema: KeySchema) throws(ExpressionError) {
-        try self.paths.check(self.usedPaths, schema)
+    public func rejectPathsIntoKeys(schema: KeySchema) throws(ExpressionError) {
+        try self.paths.rejectPathsIntoKeys(self.usedPaths, schema: schema)
     }
 
     /// Rejects key attributes in a query's filter; `parameter` names the filter in the error
@@ -33,7 +33,7 @@ extension ConditionExpression {
         for name in self.attributes where keys.contains(where: { $0.name == name }) {
             throw ExpressionError(
                 "\(parameter) can only contain non-primary key attributes: "
-                    + "Primary key attribute: \(text(name))"
+                    + "Primary key attribute: \(decodeUTF8(name))"
             )
         }
     }
@@ -42,7 +42,7 @@ extension ConditionExpression {
     public var attributes: [[UInt8]] {
         var names: [[UInt8]] = []
         for path in self.usedPaths {
-            let name = self.paths.attribute(of: path)
+            let name = self.paths.rootAttribute(of: path)
             if !names.contains(name) { names.append(name) }
         }
         return names
@@ -51,7 +51,7 @@ extension ConditionExpression {
     /// The paths of all nodes.
     private var usedPaths: [PathReference] {
         var found: [PathReference] = []
-        func add(_ operands: Operand...) {
+        func collectPaths(_ operands: Operand...) {
             for operand in operands {
                 switch operand {
                 case .path(let path), .sizeOfPath(let path): found.append(path)
@@ -64,15 +64,15 @@ extension ConditionExpression {
             case .and, .or, .not, .invalid: break
             case .compare(_, let left, let right), .beginsWith(let left, let right),
                 .contains(let left, let right):
-                add(left, right)
-            case .between(let value, let low, let high): add(value, low, high)
+                collectPaths(left, right)
+            case .between(let value, let low, let high): collectPaths(value, low, high)
             case .isIn(let value, let start, let count):
-                add(value)
-                for position in Int(start)..<Int(start) + Int(count) { add(self.lists[position]) }
+                collectPaths(value)
+                for position in Int(start)..<Int(start) + Int(count) { collectPaths(self.lists[position]) }
             case .attributeExists(let path), .attributeNotExists(let path),
                 .isAmong(let path, _, _):
                 found.append(path)
-            case .attributeType(let value, _): add(value)
+            case .attributeType(let value, _): collectPaths(value)
             }
         }
         return found
@@ -81,7 +81,7 @@ extension ConditionExpression {
 
 extension ProjectionExpression {
     /// Rejects paths into key attributes.
-    public func check(schema: KeySchema) throws(ExpressionError) {
-        try self.paths.check(self.order, schema)
+    public func rejectPathsIntoKeys(schema: KeySchema) throws(ExpressionError) {
+        try self.paths.rejectPathsIntoKeys(self.order, schema: schema)
     }
 }

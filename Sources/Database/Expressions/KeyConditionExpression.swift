@@ -20,13 +20,13 @@ public struct KeyConditionExpression: Sendable {
 
     /// Parses the text with the general condition grammar.
     ///
-    /// The rules for key conditions are checked later by ``resolved(schema:)``, because DynamoDB
+    /// The rules for key conditions are checked later by ``resolveIndexRange(schema:)``, because DynamoDB
     /// first checks the other expressions and unused substitutions.
     ///
     /// - Throws: DynamoDB's error for an invalid expression.
     public init(
         parsing text: [UInt8],
-        _ substitutions: inout Substitutions
+        _ substitutions: inout ExpressionPlaceholders
     ) throws(ExpressionError) {
         self.source = .text(
             try ConditionExpression(parsing: text, kind: .keyCondition, &substitutions)
@@ -36,8 +36,8 @@ public struct KeyConditionExpression: Sendable {
     /// Returns the partition key and sort key bounds that the condition selects.
     ///
     /// - Throws: DynamoDB's error if it is not a valid key condition for this schema.
-    public func resolved(schema: KeySchema) throws(ExpressionError) -> KeySelection {
-        let parts = try self.parts()
+    public func resolveKeyRange(schema: KeySchema) throws(ExpressionError) -> QueryKeyRange {
+        let parts = try self.attributeConditions()
         guard parts.count <= 2 else {
             if case .legacy = self.source { throw Self.legacyCountError }
             throw ExpressionError(
@@ -46,22 +46,22 @@ public struct KeyConditionExpression: Sendable {
             )
         }
         guard let partition = parts.first(where: { $0.name == schema.partitionKey.name }) else {
-            throw Self.missing(schema.partitionKey)
+            throw Self.missingKeyError(schema.partitionKey)
         }
-        try Self.check(partition.bounds.values, schema.partitionKey)
+        try Self.validateKeyValues(partition.bounds.values, for: schema.partitionKey)
         guard case .equal(let value) = partition.bounds else { throw Self.unsupported }
         guard let other = parts.first(where: { $0.name != schema.partitionKey.name }) else {
-            return KeySelection(partition: value, sort: .all)
+            return QueryKeyRange(partition: value, sort: .all)
         }
         guard let sortKey = schema.sortKey else { throw Self.unsupported }
-        guard other.name == sortKey.name else { throw Self.missing(sortKey) }
-        try Self.check(other.bounds.values, sortKey)
-        return KeySelection(partition: value, sort: other.bounds)
+        guard other.name == sortKey.name else { throw Self.missingKeyError(sortKey) }
+        try Self.validateKeyValues(other.bounds.values, for: sortKey)
+        return QueryKeyRange(partition: value, sort: other.bounds)
     }
 }
 
 /// The items a query reads: those of one partition key whose sort key lies within bounds.
-public struct KeySelection: Equatable, Sendable {
+public struct QueryKeyRange: Equatable, Sendable {
     public var partition: AttributeValue
     public var sort: SortKeyBounds
 
@@ -82,14 +82,14 @@ extension KeyConditionExpression {
         ExpressionError("Query key condition not supported")
     }
 
-    private static func missing(_ attribute: KeyAttribute) -> ExpressionError {
-        ExpressionError("Query condition missed key schema element: \(text(attribute.name))")
+    private static func missingKeyError(_ attribute: KeyAttribute) -> ExpressionError {
+        ExpressionError("Query condition missed key schema element: \(decodeUTF8(attribute.name))")
     }
 
     /// Rejects values that are invalid for a key attribute.
-    private static func check(
+    private static func validateKeyValues(
         _ values: [AttributeValue],
-        _ attribute: KeyAttribute
+        for attribute: KeyAttribute
     ) throws(ExpressionError) {
         for value in values {
             guard value.type == attribute.type.attributeType else {
@@ -107,26 +107,26 @@ extension KeyConditionExpression {
             throw ExpressionError(
                 "One or more parameter values are not valid. The AttributeValue for a key "
                     + "attribute cannot contain an empty \(kind) value. Key: "
-                    + text(attribute.name)
+                    + decodeUTF8(attribute.name)
             )
         }
     }
 
-    private func parts() throws(ExpressionError) -> [KeyAttributeCondition] {
+    private func attributeConditions() throws(ExpressionError) -> [KeyAttributeCondition] {
         switch self.source {
         case .text(let condition):
             var parts: [KeyAttributeCondition] = []
-            try KeyConditionTree(condition: condition).collect(condition.root, into: &parts)
+            try KeyConditionTree(condition: condition).collectConditions(condition.root, into: &parts)
             return parts
         case .legacy(let conditions):
             return try conditions.map { (condition) throws(ExpressionError) in
-                KeyAttributeCondition(name: condition.attribute, bounds: try Self.bounds(condition))
+                KeyAttributeCondition(name: condition.attribute, bounds: try Self.sortKeyBounds(for: condition))
             }
         }
     }
 
-    private static func bounds(
-        _ condition: LegacyCondition
+    private static func sortKeyBounds(
+        for condition: LegacyCondition
     ) throws(ExpressionError) -> SortKeyBounds {
         let values = condition.values
         switch condition.comparison {
@@ -163,27 +163,27 @@ private struct KeyConditionTree {
         )
     }
 
-    private static func invalid(_ reason: String) -> ExpressionError {
+    private static func invalidConditionError(_ reason: String) -> ExpressionError {
         ExpressionError("Invalid condition in KeyConditionExpression: \(reason)")
     }
 
     /// Takes the tree apart at its `AND`s.
-    func collect(_ index: Int, into parts: inout [KeyAttributeCondition]) throws(ExpressionError) {
+    func collectConditions(_ index: Int, into parts: inout [KeyAttributeCondition]) throws(ExpressionError) {
         let part: KeyAttributeCondition
         switch self.condition.nodes[index] {
         case .and(let left, let right):
-            try self.collect(Int(left), into: &parts)
-            return try self.collect(Int(right), into: &parts)
+            try self.collectConditions(Int(left), into: &parts)
+            return try self.collectConditions(Int(right), into: &parts)
         case .or, .not, .isIn, .isAmong, .compare(.notEqual, _, _), .attributeExists,
             .attributeNotExists, .attributeType, .contains:
             throw Self.unusable
         case .compare(let comparator, let left, let right):
-            part = try self.comparison(comparator, left, right)
+            part = try self.convertComparison(comparator, left: left, right: right)
         case .between(let operand, let low, let high):
-            let (name, values) = try self.split("BETWEEN", operand, [low, high])
+            let (name, values) = try self.extractKeyAndValues(of: "BETWEEN", first: operand, others: [low, high])
             part = KeyAttributeCondition(name: name, bounds: .between(values[0], values[1]))
         case .beginsWith(let operand, let prefix):
-            let (name, values) = try self.split("begins_with", operand, [prefix])
+            let (name, values) = try self.extractKeyAndValues(of: "begins_with", first: operand, others: [prefix])
             part = KeyAttributeCondition(name: name, bounds: .beginsWith(values[0]))
         case .invalid: preconditionFailure("a condition with a mistake was evaluated")
         }
@@ -197,13 +197,13 @@ private struct KeyConditionTree {
     }
 
     /// A comparison of the key attribute, on either side, with a value.
-    private func comparison(
+    private func convertComparison(
         _ comparator: Comparator,
-        _ left: Operand,
-        _ right: Operand
+        left: Operand,
+        right: Operand
     ) throws(ExpressionError) -> KeyAttributeCondition {
         let isMirrored = if case .path = left { false } else { true }
-        let found = try self.nameAndValues([left, right])
+        let found = try self.extractNameAndValues([left, right])
         guard let value = found.values.first else { throw Self.noKey }
         let bounds: SortKeyBounds =
             switch isMirrored ? comparator.mirrored : comparator {
@@ -217,25 +217,25 @@ private struct KeyConditionTree {
     }
 
     /// The key attribute and the values of an operator whose first operand must be the former.
-    private func split(
-        _ operatorName: String,
-        _ first: Operand,
-        _ others: [Operand]
+    private func extractKeyAndValues(
+        of operatorName: String,
+        first: Operand,
+        others: [Operand]
     ) throws(ExpressionError) -> (name: [UInt8], values: [AttributeValue]) {
         if case .value = first {
-            throw Self.invalid(
+            throw Self.invalidConditionError(
                 "\(operatorName) operator must have the key attribute as its first operand"
             )
         }
-        let found = try self.nameAndValues([first] + others)
+        let found = try self.extractNameAndValues([first] + others)
         guard found.values.count == others.count else { throw Self.noKey }
         return found
     }
 
-    private static var noKey: ExpressionError { Self.invalid("No key attribute specified") }
+    private static var noKey: ExpressionError { Self.invalidConditionError("No key attribute specified") }
 
     /// The one attribute among operands, and the values in their order.
-    private func nameAndValues(
+    private func extractNameAndValues(
         _ operands: [Operand]
     ) throws(ExpressionError) -> (name: [UInt8], values: [AttributeValue]) {
         var name: [UInt8]?
@@ -244,7 +244,7 @@ private struct KeyConditionTree {
             switch operand {
             case .path(let path):
                 guard name == nil else {
-                    throw Self.invalid("Multiple attribute names used in one condition")
+                    throw Self.invalidConditionError("Multiple attribute names used in one condition")
                 }
                 guard path.count == 1 else {
                     throw ExpressionError(
@@ -252,7 +252,7 @@ private struct KeyConditionTree {
                             + "conditions on nested attributes"
                     )
                 }
-                name = self.condition.paths.attribute(of: path)
+                name = self.condition.paths.rootAttribute(of: path)
             case .value(let index): values.append(self.condition.values[Int(index)].unpacked())
             case .sizeOfPath, .sizeOfValue, .truth: throw Self.nested
             case .invalid: preconditionFailure("a condition with a mistake was evaluated")
@@ -270,36 +270,36 @@ extension KeyConditionExpression {
     /// the attributes, with equalities on all but the last.
     ///
     /// - Throws: DynamoDB's error if it is not a valid key condition for these keys.
-    public func resolved(keys: IndexKeys) throws(ExpressionError) -> IndexRange {
+    public func resolveIndexRange(keys: IndexKeys) throws(ExpressionError) -> IndexKeyCondition {
         if keys.partition.count == 1, keys.sort.count <= 1 {
-            let range = try self.resolved(
+            let range = try self.resolveKeyRange(
                 schema: KeySchema(partitionKey: keys.partition[0], sortKey: keys.sort.first)
             )
-            return IndexRange(partition: [range.partition], equal: [], last: range.sort)
+            return IndexKeyCondition(partition: [range.partition], equal: [], last: range.sort)
         }
-        var parts = try self.parts()
-        var range = IndexRange(partition: [], equal: [], last: .all)
+        var parts = try self.attributeConditions()
+        var range = IndexKeyCondition(partition: [], equal: [], last: .all)
         let missing = keys.partition.filter { key in !parts.contains { $0.name == key.name } }
         guard missing.isEmpty else {
-            let names = missing.map { text($0.name) }.joined(separator: ", ")
+            let names = missing.map { decodeUTF8($0.name) }.joined(separator: ", ")
             throw ExpressionError(
                 "HASH key attributes \(names) must have equality conditions specified in the query"
             )
         }
         for attribute in keys.partition {
             guard let index = parts.firstIndex(where: { $0.name == attribute.name }) else {
-                throw Self.missing(attribute)
+                throw Self.missingKeyError(attribute)
             }
             let part = parts.remove(at: index)
             guard case .equal(let value) = part.bounds else { throw Self.unsupported }
-            try Self.check([value], attribute)
+            try Self.validateKeyValues([value], for: attribute)
             range.partition.append(value)
         }
-        try Self.checkOrder(parts, keys.sort)
+        try Self.checkSortKeyPrefix(parts, keys: keys.sort)
         for (position, attribute) in keys.sort.enumerated() {
             guard let index = parts.firstIndex(where: { $0.name == attribute.name }) else { break }
             let part = parts.remove(at: index)
-            try Self.check(part.bounds.values, attribute)
+            try Self.validateKeyValues(part.bounds.values, for: attribute)
             guard case .equal(let value) = part.bounds, position < keys.sort.count - 1 else {
                 range.last = part.bounds
                 break
@@ -311,9 +311,9 @@ extension KeyConditionExpression {
     }
 
     /// Rejects a condition on a sort key attribute unless all earlier ones have an equality.
-    private static func checkOrder(
+    private static func checkSortKeyPrefix(
         _ parts: [KeyAttributeCondition],
-        _ keys: [KeyAttribute]
+        keys: [KeyAttribute]
     ) throws(ExpressionError) {
         let names = parts.map(\.name)
         guard let last = keys.lastIndex(where: { names.contains($0.name) }) else { return }
@@ -325,9 +325,9 @@ extension KeyConditionExpression {
         }
         guard !open.isEmpty else { return }
         throw ExpressionError(
-            "RANGE key attributes \(open.map { text($0.name) }.joined(separator: ", ")) must have "
+            "RANGE key attributes \(open.map { decodeUTF8($0.name) }.joined(separator: ", ")) must have "
                 + "equality conditions specified in the query because a condition is present on "
-                + "key attribute \(text(keys[last].name))"
+                + "key attribute \(decodeUTF8(keys[last].name))"
         )
     }
 }

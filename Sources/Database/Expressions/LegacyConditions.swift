@@ -32,7 +32,7 @@ public enum LegacyOperator: String, CaseIterable, Sendable {
     }
 
     /// Whether the operator accepts values of a type, per ScyllaDB's tests against DynamoDB.
-    func accepts(_ type: AttributeType) -> Bool {
+    func acceptsType(_ type: AttributeType) -> Bool {
         switch self {
         case .equal, .notEqual, .null, .notNull: true
         case .beginsWith: type == .string || type == .binary
@@ -57,7 +57,7 @@ public struct LegacyCondition: Equatable, Sendable {
     }
 
     /// Rejects values that the operator does not accept, with DynamoDB's message.
-    public func check() throws(ExpressionError) {
+    public func validate() throws(ExpressionError) {
         let invalid = "One or more parameter values were invalid: "
         guard self.comparison.valueCounts.contains(self.values.count) else {
             throw ExpressionError(
@@ -70,7 +70,7 @@ public struct LegacyCondition: Equatable, Sendable {
                 "\(invalid)AttributeValues inside AttributeValueList must be of same type"
             )
         }
-        for value in self.values where !self.comparison.accepts(value.type) {
+        for value in self.values where !self.comparison.acceptsType(value.type) {
             throw ExpressionError(
                 "\(invalid)ComparisonOperator \(self.comparison.name) is not valid for "
                     + "\(value.type.code) AttributeValue type"
@@ -78,7 +78,7 @@ public struct LegacyCondition: Equatable, Sendable {
         }
         guard self.comparison == .between else { return }
         let bounds = self.values.map { PackedValue($0) }
-        if bounds[0].order(against: bounds[1]) == .greater {
+        if bounds[0].compare(to: bounds[1]) == .greater {
             throw ExpressionError(
                 invalid + "The BETWEEN condition was provided a range where the lower bound is "
                     + "greater than the upper bound"
@@ -120,8 +120,8 @@ extension ConditionExpression {
         guard !legacy.conditions.isEmpty else { return nil }
         precondition(legacy.isWithinBounds, "checked by the decoder")
         var builder = LegacyConditionBuilder()
-        let leaves = legacy.conditions.map { builder.leaf($0) }
-        let root = builder.joined(leaves[...], isDisjunction: legacy.isDisjunction)
+        let leaves = legacy.conditions.map { builder.addConditionNode($0) }
+        let root = builder.buildBalancedTree(leaves[...], isDisjunction: legacy.isDisjunction)
         self.init(
             nodes: builder.nodes,
             lists: [],
@@ -135,50 +135,50 @@ extension ConditionExpression {
 /// Builds a condition's tree without a text.
 private struct LegacyConditionBuilder {
     var nodes: [ConditionNode] = []
-    var paths = PathTable()
+    var paths = DocumentPathTable()
     var values: [PackedValue] = []
 
-    private mutating func add(_ node: ConditionNode) -> UInt16 {
+    private mutating func addNode(_ node: ConditionNode) -> UInt16 {
         self.nodes.append(node)
         return UInt16(self.nodes.count - 1)
     }
 
     /// A balanced tree, so that evaluation does not recurse as deep as there are conditions.
-    mutating func joined(_ leaves: ArraySlice<UInt16>, isDisjunction: Bool) -> UInt16 {
+    mutating func buildBalancedTree(_ leaves: ArraySlice<UInt16>, isDisjunction: Bool) -> UInt16 {
         guard leaves.count > 1 else { return leaves[leaves.startIndex] }
         let middle = leaves.startIndex + leaves.count / 2
-        let left = self.joined(leaves[..<middle], isDisjunction: isDisjunction)
-        let right = self.joined(leaves[middle...], isDisjunction: isDisjunction)
-        return self.add(isDisjunction ? .or(left, right) : .and(left, right))
+        let left = self.buildBalancedTree(leaves[..<middle], isDisjunction: isDisjunction)
+        let right = self.buildBalancedTree(leaves[middle...], isDisjunction: isDisjunction)
+        return self.addNode(isDisjunction ? .or(left, right) : .and(left, right))
     }
 
-    mutating func leaf(_ condition: LegacyCondition) -> UInt16 {
-        let path = self.paths.begin(with: condition.attribute)
+    mutating func addConditionNode(_ condition: LegacyCondition) -> UInt16 {
+        let path = self.paths.beginPath(with: condition.attribute)
         let start = self.values.count
         self.values += condition.values.map { PackedValue($0) }
         let subject = Operand.path(path)
         let first = Operand.value(UInt32(start))
         switch condition.comparison {
-        case .equal: return self.add(.compare(.equal, subject, first))
-        case .notEqual: return self.add(.compare(.notEqual, subject, first))
-        case .less: return self.add(.compare(.less, subject, first))
-        case .lessOrEqual: return self.add(.compare(.lessOrEqual, subject, first))
-        case .greater: return self.add(.compare(.greater, subject, first))
-        case .greaterOrEqual: return self.add(.compare(.greaterOrEqual, subject, first))
-        case .null: return self.add(.attributeNotExists(path))
-        case .notNull: return self.add(.attributeExists(path))
-        case .beginsWith: return self.add(.beginsWith(subject, first))
-        case .contains: return self.add(.contains(subject, first))
+        case .equal: return self.addNode(.compare(.equal, subject, first))
+        case .notEqual: return self.addNode(.compare(.notEqual, subject, first))
+        case .less: return self.addNode(.compare(.less, subject, first))
+        case .lessOrEqual: return self.addNode(.compare(.lessOrEqual, subject, first))
+        case .greater: return self.addNode(.compare(.greater, subject, first))
+        case .greaterOrEqual: return self.addNode(.compare(.greaterOrEqual, subject, first))
+        case .null: return self.addNode(.attributeNotExists(path))
+        case .notNull: return self.addNode(.attributeExists(path))
+        case .beginsWith: return self.addNode(.beginsWith(subject, first))
+        case .contains: return self.addNode(.contains(subject, first))
         case .notContains:
-            let contains = self.add(.contains(subject, first))
-            let lacks = self.add(.not(contains))
-            return self.add(.and(self.add(.attributeExists(path)), lacks))
+            let contains = self.addNode(.contains(subject, first))
+            let lacks = self.addNode(.not(contains))
+            return self.addNode(.and(self.addNode(.attributeExists(path)), lacks))
         case .between:
-            return self.add(.between(subject, first, .value(UInt32(start + 1))))
+            return self.addNode(.between(subject, first, .value(UInt32(start + 1))))
         case .isIn:
-            self.values[start...].sort { $0.order(against: $1) == .less }
+            self.values[start...].sort { $0.compare(to: $1) == .less }
             let count = UInt16(condition.values.count)
-            return self.add(.isAmong(path, start: UInt16(start), count: count))
+            return self.addNode(.isAmong(path, start: UInt16(start), count: count))
         }
     }
 }

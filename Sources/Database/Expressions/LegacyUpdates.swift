@@ -19,7 +19,7 @@ public struct LegacyUpdate: Equatable, Sendable {
     }
 
     /// Rejects a value that is invalid for the action, with DynamoDB's message.
-    public func check() throws(ExpressionError) {
+    public func validate() throws(ExpressionError) {
         let invalid = "One or more parameter values were invalid: "
         guard let value = self.value else {
             guard self.action == .delete else {
@@ -58,14 +58,14 @@ extension UpdateExpression {
         precondition(legacy.count <= Self.legacyMax, "checked by the decoder")
         var actions: [UpdateAction] = []
         var operands: [UpdateOperand] = []
-        var paths = PathTable()
+        var paths = DocumentPathTable()
         var values: [PackedValue] = []
-        func add(_ operand: UpdateOperand) -> UInt16 {
+        func addOperand(_ operand: UpdateOperand) -> UInt16 {
             operands.append(operand)
             return UInt16(operands.count - 1)
         }
         for update in legacy {
-            let path = paths.begin(with: update.attribute)
+            let path = paths.beginPath(with: update.attribute)
             guard let value = update.value else {
                 actions.append(.remove(path))
                 continue
@@ -73,14 +73,14 @@ extension UpdateExpression {
             values.append(PackedValue(value))
             let index = UInt32(values.count - 1)
             switch update.action {
-            case .put: actions.append(.set(path, add(.value(index))))
+            case .put: actions.append(.set(path, addOperand(.value(index))))
             case .delete: actions.append(.delete(path, index))
             case .add where value.type == .list:
                 values.append(PackedValue(.list([])))
-                let empty = add(.value(index + 1))
-                let old = add(.ifNotExists(path, empty))
-                let tail = add(.value(index))
-                actions.append(.set(path, add(.listAppend(old, tail))))
+                let empty = addOperand(.value(index + 1))
+                let old = addOperand(.ifNotExists(path, empty))
+                let tail = addOperand(.value(index))
+                actions.append(.set(path, addOperand(.listAppend(old, tail))))
             case .add: actions.append(.add(path, index))
             }
         }
@@ -102,8 +102,8 @@ extension ProjectionExpression {
     /// The projection that `AttributesToGet` means: whole attributes, each once.
     public init(attributes: [[UInt8]]) {
         precondition(attributes.count <= Self.attributesMax, "checked by the decoder")
-        var paths = PathTable()
-        let references = attributes.map { paths.begin(with: $0) }
+        var paths = DocumentPathTable()
+        let references = attributes.map { paths.beginPath(with: $0) }
         self.init(references, paths)
     }
 }

@@ -43,7 +43,7 @@ struct Lexer {
         switch byteClass(byte) {
         case .letter:
             while offset < count, isWordByte(text[offset]) { offset += 1 }
-            kind = self.keyword(start, offset)
+            kind = self.keywordKind(from: start, to: offset)
         case .digit:
             kind = .number
             while offset < count, isDigit(text[offset]) { offset += 1 }
@@ -51,8 +51,8 @@ struct Lexer {
             while offset < count, isWordByte(text[offset]) { offset += 1 }
             if offset > start + 1 { kind = byte == UInt8(ascii: "#") ? .name : .value }
         case .punctuation:
-            kind = Self.punctuation(byte)
-            if offset < count, let pair = Self.pair(byte, text[offset]) {
+            kind = Self.punctuationKind(byte)
+            if offset < count, let pair = Self.twoByteOperatorKind(byte, text[offset]) {
                 kind = pair
                 offset += 1
             }
@@ -63,7 +63,7 @@ struct Lexer {
         return Token(kind: kind, start: start, end: offset)
     }
 
-    private func keyword(_ start: Int, _ end: Int) -> TokenKind {
+    private func keywordKind(from start: Int, to end: Int) -> TokenKind {
         guard self.grammar != .projection, end - start <= 7 else { return .identifier }
         var word: UInt64 = 0
         for index in start..<end {
@@ -83,7 +83,7 @@ struct Lexer {
         }
     }
 
-    private static func punctuation(_ byte: UInt8) -> TokenKind {
+    private static func punctuationKind(_ byte: UInt8) -> TokenKind {
         switch byte {
         case UInt8(ascii: "("): .leftParenthesis
         case UInt8(ascii: ")"): .rightParenthesis
@@ -100,7 +100,7 @@ struct Lexer {
         }
     }
 
-    private static func pair(_ first: UInt8, _ second: UInt8) -> TokenKind? {
+    private static func twoByteOperatorKind(_ first: UInt8, _ second: UInt8) -> TokenKind? {
         switch (first, second) {
         case (UInt8(ascii: "<"), UInt8(ascii: ">")): .notEqual
         case (UInt8(ascii: "<"), UInt8(ascii: "=")): .lessOrEqual

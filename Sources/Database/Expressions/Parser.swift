@@ -3,12 +3,12 @@ import DataModel
 /// The state that all expression parsers share: tokens, errors, operator count and paths.
 ///
 /// Parsing takes one pass without backtracking. A syntax error ends it at once. Other errors are
-/// recorded and parsing continues, because DynamoDB reports them by ``ExpressionErrorRank`` instead
+/// recorded and parsing continues, because DynamoDB reports them by ``ExpressionErrorPriority`` instead
 /// of position. The type is noncopyable because an accidental copy would cost more than parsing.
 struct Parser: ~Copyable {
     let kind: ExpressionKind
-    var substitutions: Substitutions
-    var paths = PathTable()
+    var substitutions: ExpressionPlaceholders
+    var paths = DocumentPathTable()
     private var lexer: Lexer
     private(set) var token: Token
     /// The token before ``token``, empty at the text's beginning.
@@ -17,7 +17,7 @@ struct Parser: ~Copyable {
     private var depth = 0
     /// The parentheses that were closed last: offsets of both.
     private var lastGroup = (open: -1, close: -1)
-    private var deferredError: (rank: ExpressionErrorRank, message: String)?
+    private var deferredError: (rank: ExpressionErrorPriority, message: String)?
 
     /// Reads the first token, and rejects an empty or oversized text.
     ///
@@ -26,7 +26,7 @@ struct Parser: ~Copyable {
         _ text: [UInt8],
         _ kind: ExpressionKind,
         _ grammar: Lexer.Grammar,
-        _ substitutions: inout Substitutions
+        _ substitutions: inout ExpressionPlaceholders
     ) throws(ExpressionError) {
         self.kind = kind
         guard !text.isEmpty else {
@@ -39,7 +39,7 @@ struct Parser: ~Copyable {
         }
         self.lexer = Lexer(text: text, grammar: grammar)
         self.token = self.lexer.next()
-        self.substitutions = Substitutions()
+        self.substitutions = ExpressionPlaceholders()
         swap(&self.substitutions, &substitutions)
     }
 
@@ -68,7 +68,7 @@ struct Parser: ~Copyable {
     /// Whether the text was generated from a PartiQL clause.
     var isPartiQL: Bool { self.substitutions.isPartiQL }
 
-    func error(_ message: String) -> ExpressionError {
+    func makeError(_ message: String) -> ExpressionError {
         ExpressionError(
             self.isPartiQL ? message : "Invalid \(self.kind.label): \(message)"
         )
@@ -85,29 +85,29 @@ struct Parser: ~Copyable {
         } else {
             var lookahead = self.lexer
             let following = lookahead.next()
-            name = text(self.bytes(of: self.token))
+            name = decodeUTF8(self.bytes(of: self.token))
             near =
                 (isFirst ? self.token : self.previous)
                 .start..<(following.kind == .end ? self.token : following).end
         }
-        return self.error(
-            "Syntax error; token: \"\(name)\", near: \"\(text(self.lexer.text[near]))\""
+        return self.makeError(
+            "Syntax error; token: \"\(name)\", near: \"\(decodeUTF8(self.lexer.text[near]))\""
         )
     }
 
     /// Records a non-syntax error, keeping the first one of the highest rank.
     ///
     /// In PartiQL, all errors rank equally except for too many operators.
-    mutating func recordError(_ rank: ExpressionErrorRank, _ message: String) {
+    mutating func recordError(_ rank: ExpressionErrorPriority, _ message: String) {
         let rank = self.isPartiQL && rank != .operators ? .semantic : rank
         if let deferredError = self.deferredError, deferredError.rank.rawValue <= rank.rawValue { return }
         self.deferredError = (rank, message)
     }
 
     /// Throws for trailing tokens, and then for any recorded error.
-    func finish() throws(ExpressionError) {
+    func finishParsing() throws(ExpressionError) {
         guard self.token.kind == .end else { throw self.syntaxError() }
-        if let deferredError = self.deferredError { throw self.error(deferredError.message) }
+        if let deferredError = self.deferredError { throw self.makeError(deferredError.message) }
     }
 
     /// Records an operand type that an operator or function does not accept.
@@ -128,7 +128,7 @@ struct Parser: ~Copyable {
     }
 
     /// Records an operand that must be a path but is not.
-    mutating func recordPathRequired(_ name: String) {
+    mutating func recordPathRequiredError(_ name: String) {
         self.recordError(
             .semantic,
             "Operator or function requires a document path; operator or function: \(name)"
@@ -155,8 +155,8 @@ struct Parser: ~Copyable {
     mutating func increaseDepth() throws(ExpressionError) {
         self.depth += 1
         guard self.depth <= ExpressionLimits.depthMax else {
-            if let deferredError, deferredError.rank == .operators { throw self.error(deferredError.message) }
-            throw self.error(ExpressionErrorRank.redundantParentheses)
+            if let deferredError, deferredError.rank == .operators { throw self.makeError(deferredError.message) }
+            throw self.makeError(ExpressionErrorPriority.redundantParentheses)
         }
     }
 
@@ -169,9 +169,9 @@ struct Parser: ~Copyable {
         let closing = self.token.start
         if !self.isPartiQL, self.lastGroup.close >= 0,
             self.lastGroup.close == self.previous.start,
-            self.previous.kind == .rightParenthesis, self.isFirstInside(open, self.lastGroup.open)
+            self.previous.kind == .rightParenthesis, self.areParenthesesAdjacent(open, self.lastGroup.open)
         {
-            self.recordError(.parentheses, ExpressionErrorRank.redundantParentheses)
+            self.recordError(.parentheses, ExpressionErrorPriority.redundantParentheses)
         }
         self.lastGroup = (open, closing)
         self.decreaseDepth()
@@ -179,30 +179,30 @@ struct Parser: ~Copyable {
     }
 
     /// Whether only blanks lie between two opening parentheses.
-    private func isFirstInside(_ outer: Int, _ inner: Int) -> Bool {
+    private func areParenthesesAdjacent(_ outer: Int, _ inner: Int) -> Bool {
         guard inner > outer else { return false }
         return self.lexer.text[outer + 1..<inner].allSatisfy { $0 <= 0x20 }
     }
 
     // MARK: Operands
 
-    /// A path whose first token has just been consumed: `name`, or `#name`, with what follows.
-    mutating func path(beginningWith first: Token) throws(ExpressionError) -> PathReference {
-        var path = self.paths.begin(with: self.name(first))
-        try self.continuePath(&path)
+    /// A path whose first token has just been consumed: `resolveAttributeName`, or `#name`, with what follows.
+    mutating func parsePath(beginningWith first: Token) throws(ExpressionError) -> PathReference {
+        var path = self.paths.beginPath(with: self.resolveAttributeName(first))
+        try self.parsePathSuffix(&path)
         return path
     }
 
     /// A path at the current token.
-    mutating func path() throws(ExpressionError) -> PathReference {
+    mutating func parsePath() throws(ExpressionError) -> PathReference {
         let first = self.token
         guard first.kind == .identifier || first.kind == .name else { throw self.syntaxError() }
         self.advance()
-        return try self.path(beginningWith: first)
+        return try self.parsePath(beginningWith: first)
     }
 
     /// The `.name` and `[index]` after the part of a path that is parsed already.
-    mutating func continuePath(_ path: inout PathReference) throws(ExpressionError) {
+    mutating func parsePathSuffix(_ path: inout PathReference) throws(ExpressionError) {
         while true {
             if self.accept(.dot) {
                 let token = self.token
@@ -210,12 +210,12 @@ struct Parser: ~Copyable {
                     throw self.syntaxError()
                 }
                 self.advance()
-                self.paths.extend(&path, by: .name(self.name(token)))
+                self.paths.extendPath(&path, by: .name(self.resolveAttributeName(token)))
             } else if self.accept(.leftBracket) {
                 let token = self.token
                 try self.expect(.number)
                 try self.expect(.rightBracket)
-                self.paths.extend(&path, by: .index(self.listIndex(token)))
+                self.paths.extendPath(&path, by: .index(self.parseListIndex(token)))
             } else {
                 break
             }
@@ -230,14 +230,14 @@ struct Parser: ~Copyable {
     }
 
     /// The attribute name that an identifier or a `#name` stands for.
-    private mutating func name(_ token: Token) -> [UInt8] {
+    private mutating func resolveAttributeName(_ token: Token) -> [UInt8] {
         if token.kind == .name {
             let range = token.start..<token.end
-            if let name = self.substitutions.name(for: range, in: self.lexer.text) { return name }
+            if let name = self.substitutions.resolveName(for: range, in: self.lexer.text) { return name }
             self.recordError(
                 self.kind.isConditional ? .semantic : .undefinedName,
                 "An expression attribute name used in the document path is not defined; "
-                    + "attribute name: \(text(self.bytes(of: token)))"
+                    + "attribute name: \(decodeUTF8(self.bytes(of: token)))"
             )
         } else {
             let isReserved = self.lexer.text.withUnsafeBufferPointer {
@@ -247,14 +247,14 @@ struct Parser: ~Copyable {
                 self.recordError(
                     .reservedWord,
                     "Attribute name is a reserved keyword; reserved keyword: "
-                        + text(self.bytes(of: token))
+                        + decodeUTF8(self.bytes(of: token))
                 )
             }
         }
         return Array(self.bytes(of: token))
     }
 
-    private mutating func listIndex(_ token: Token) -> Int {
+    private mutating func parseListIndex(_ token: Token) -> Int {
         var index: UInt64 = 0
         for digit in self.bytes(of: token) {
             index = min(index * 10 + UInt64(digit - 0x30), ExpressionLimits.listIndexEnd)
@@ -263,22 +263,22 @@ struct Parser: ~Copyable {
             self.recordError(
                 .reservedWord,
                 "List index is not within the allowable range; index: "
-                    + "[\(text(self.bytes(of: token)))]"
+                    + "[\(decodeUTF8(self.bytes(of: token)))]"
             )
         }
         return Int(index)
     }
 
     /// The index of the value that a `:value` stands for, or nil after noting that there is none.
-    mutating func valueIndex(_ token: Token) -> UInt32? {
+    mutating func resolveValuePlaceholder(_ token: Token) -> UInt32? {
         let range = token.start..<token.end
-        if let index = self.substitutions.valueIndex(for: range, in: self.lexer.text) {
+        if let index = self.substitutions.resolveValueIndex(for: range, in: self.lexer.text) {
             return UInt32(index)
         }
         self.recordError(
             self.kind.isConditional ? .semantic : .undefinedValue,
             "An expression attribute value used in expression is not defined; attribute value: "
-                + text(self.bytes(of: token))
+                + decodeUTF8(self.bytes(of: token))
         )
         return nil
     }
@@ -290,7 +290,7 @@ struct Parser: ~Copyable {
 }
 
 /// The priority, highest first, by which DynamoDB picks one of an expression's errors.
-enum ExpressionErrorRank: UInt8 {
+enum ExpressionErrorPriority: UInt8 {
     case parentheses, operators
     /// A function that does not exist, or not in this kind of expression.
     case unknownFunction

@@ -4,11 +4,11 @@ public import DataModel
 public struct ProjectionExpression: Sendable {
     /// Disjoint paths, sorted, so that those with a common beginning are neighbours.
     let order: [PathReference]
-    let paths: PathTable
+    let paths: DocumentPathTable
     /// Whether values are returned under their paths' last names, as in PartiQL responses.
     private let showsLeaves: Bool
 
-    init(_ unsorted: [PathReference], _ paths: PathTable, showsLeaves: Bool = false) {
+    init(_ unsorted: [PathReference], _ paths: DocumentPathTable, showsLeaves: Bool = false) {
         self.paths = paths
         self.showsLeaves = showsLeaves && unsorted.contains { $0.count > 1 }
         self.order = unsorted.sorted { paths.isLess($0, $1) }
@@ -19,22 +19,22 @@ public struct ProjectionExpression: Sendable {
     /// - Throws: DynamoDB's error for an invalid expression.
     public init(
         parsing text: [UInt8],
-        _ substitutions: inout Substitutions
+        _ substitutions: inout ExpressionPlaceholders
     ) throws(ExpressionError) {
         var parser = try Parser(text, .projection, .projection, &substitutions)
         defer { swap(&parser.substitutions, &substitutions) }
         var paths: [PathReference] = []
-        repeat { paths.append(try parser.path()) } while parser.accept(.comma)
-        parser.recordPathClash(among: paths)
-        try parser.finish()
+        repeat { paths.append(try parser.parsePath()) } while parser.accept(.comma)
+        parser.recordPathConflict(among: paths)
+        try parser.finishParsing()
         self.init(paths, parser.paths, showsLeaves: parser.isPartiQL)
     }
 }
 
 extension Parser {
     /// Records an error for the first two paths that overlap or conflict.
-    mutating func recordPathClash(among paths: [PathReference]) {
-        guard let clash = self.paths.firstClash(among: paths) else { return }
+    mutating func recordPathConflict(among paths: [PathReference]) {
+        guard let clash = self.paths.firstConflict(among: paths) else { return }
         // For PartiQL, DynamoDB names the later path first.
         let (first, second) = self.isPartiQL ? (clash.two, clash.one) : (clash.one, clash.two)
         let one = self.paths.description(of: first)
@@ -47,24 +47,24 @@ extension Parser {
     }
 }
 
-extension PackedEntry {
+extension PackedMapEntry {
     /// Compares a name with this entry's name.
-    func order(of name: [UInt8]) -> ScalarOrder {
+    func compareName(_ name: [UInt8]) -> ScalarOrder {
         name.withUnsafeBytes { name in
             self.value.bytes.withUnsafeBytes { bytes in
-                ByteOrder.compare(name, UnsafeRawBufferPointer(rebasing: bytes[self.nameRange]))
+                ByteComparison.compare(name, UnsafeRawBufferPointer(rebasing: bytes[self.nameRange]))
             }
         }
     }
 }
 
-extension ValueWriter {
+extension PackedValueWriter {
     /// Appends a copy of an item's attribute to the open item.
-    mutating func write(_ entry: PackedEntry) {
+    mutating func writeEntry(_ entry: PackedMapEntry) {
         entry.value.bytes.withUnsafeBytes {
-            self.name(UnsafeRawBufferPointer(rebasing: $0[entry.nameRange]))
+            self.writeName(UnsafeRawBufferPointer(rebasing: $0[entry.nameRange]))
         }
-        self.value(entry.value)
+        self.writePackedValue(entry.value)
     }
 }
 
@@ -73,7 +73,7 @@ extension ProjectionExpression {
     public var attributes: [[UInt8]] {
         var names: [[UInt8]] = []
         for path in self.order {
-            let name = self.paths.attribute(of: path)
+            let name = self.paths.rootAttribute(of: path)
             if names.last != name { names.append(name) }
         }
         return names
@@ -84,26 +84,26 @@ extension ProjectionExpression {
     /// Maps on the way keep only the entries asked for; lists become shorter and keep the order of
     /// their elements. Paths that lead nowhere leave no trace.
     public func apply(to item: Item) -> Item {
-        if self.showsLeaves { return self.leaves(of: item) }
-        var writer = ValueWriter(reserving: min(item.bytes.count, 1024))
+        if self.showsLeaves { return self.projectLeafValues(of: item) }
+        var writer = PackedValueWriter(reserving: min(item.bytes.count, 1024))
         writer.beginItem()
         // Both the paths and the item's entries are sorted by name: one walk over each.
         var next = 0
         for entry in item.entries {
             guard next < self.order.count else { break }
-            while next < self.order.count, self.isLess(self.order[next], than: entry) { next += 1 }
+            while next < self.order.count, self.pathPrecedes(self.order[next], entry: entry) { next += 1 }
             var end = next
             while end < self.order.count,
-                entry.isNamed(self.paths.attribute(of: self.order[end]))
+                entry.isNamed(self.paths.rootAttribute(of: self.order[end]))
             {
                 end += 1
             }
             if end == next { continue }
-            if let part = self.part(of: entry.value, next..<end, depth: 1) {
+            if let part = self.projectValue(entry.value, paths: next..<end, depth: 1) {
                 switch part {
-                case .whole: writer.write(entry)
+                case .whole: writer.writeEntry(entry)
                 case .tree(let value):
-                    writer.name(entry.name)
+                    writer.writeName(entry.name)
                     writer.append(value)
                 }
             }
@@ -117,7 +117,7 @@ extension ProjectionExpression {
     }
 
     /// `a.b[1]` as `b[1]`.
-    private func leaves(of item: Item) -> Item {
+    private func projectLeafValues(of item: Item) -> Item {
         var leaves = AttributeMap()
         for path in self.order {
             guard let value = self.paths.value(at: path, in: item) else { continue }
@@ -126,11 +126,11 @@ extension ProjectionExpression {
         return Item(leaves)
     }
 
-    private func isLess(_ path: PathReference, than entry: PackedEntry) -> Bool {
-        entry.order(of: self.paths.attribute(of: path)) == .less
+    private func pathPrecedes(_ path: PathReference, entry: PackedMapEntry) -> Bool {
+        entry.compareName(self.paths.rootAttribute(of: path)) == .less
     }
 
-    private enum Part {
+    private enum ProjectedValue {
         case whole(PackedValue)
         case tree(AttributeValue)
 
@@ -146,25 +146,25 @@ extension ProjectionExpression {
     /// any.
     ///
     /// Recursion depth is bounded by the path length.
-    private func part(of value: PackedValue, _ range: Range<Int>, depth: Int) -> Part? {
+    private func projectValue(_ value: PackedValue, paths range: Range<Int>, depth: Int) -> ProjectedValue? {
         if Int(self.order[range.lowerBound].count) == depth { return .whole(value) }
         var elements: [AttributeValue] = []
         var entries: [(name: [UInt8], value: AttributeValue)] = []
         var start = range.lowerBound
         while start < range.upperBound {
-            let element = self.element(start, depth)
+            let element = self.pathElement(at: start, depth: depth)
             var end = start + 1
-            while end < range.upperBound, self.element(end, depth) == element { end += 1 }
+            while end < range.upperBound, self.pathElement(at: end, depth: depth) == element { end += 1 }
             switch element {
             case .index(let index):
                 if let child = value[index],
-                    let part = self.part(of: child, start..<end, depth: depth + 1)
+                    let part = self.projectValue(child, paths: start..<end, depth: depth + 1)
                 {
                     elements.append(part.unpacked)
                 }
             case .name(let name):
                 if let child = value[name],
-                    let part = self.part(of: child, start..<end, depth: depth + 1)
+                    let part = self.projectValue(child, paths: start..<end, depth: depth + 1)
                 {
                     entries.append((name, part.unpacked))
                 }
@@ -175,7 +175,7 @@ extension ProjectionExpression {
         return entries.isEmpty ? nil : .tree(.map(AttributeMap(entries)))
     }
 
-    private func element(_ index: Int, _ depth: Int) -> PathElement {
+    private func pathElement(at index: Int, depth: Int) -> PathElement {
         self.paths.elements[Int(self.order[index].start) + depth]
     }
 }

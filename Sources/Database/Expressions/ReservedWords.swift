@@ -62,7 +62,7 @@ public enum ReservedWords {
         keys.reserveCapacity(573)
         text.withUTF8Buffer { letters in
             for word in letters.split(separator: UInt8(ascii: " ")) {
-                keys.append(key(of: UnsafeBufferPointer(rebasing: word)) ?? 0)
+                keys.append(lookupKey(of: UnsafeBufferPointer(rebasing: word)) ?? 0)
             }
         }
         return keys
@@ -70,7 +70,7 @@ public enum ReservedWords {
 
     /// Whether the word may not stand for an attribute without a `#name`.
     public static func contains(_ word: UnsafeBufferPointer<UInt8>) -> Bool {
-        guard let wanted = Self.key(of: word) else { return false }
+        guard let wanted = Self.lookupKey(of: word) else { return false }
         let keys = Self.keys
         var low = 0
         var high = keys.count
@@ -82,7 +82,7 @@ public enum ReservedWords {
     }
 
     /// The word in capitals as a left-aligned integer, or nil when no reserved word is as long.
-    static func key(of word: UnsafeBufferPointer<UInt8>) -> UInt128? {
+    static func lookupKey(of word: UnsafeBufferPointer<UInt8>) -> UInt128? {
         guard word.count <= 16 else { return nil }
         var high: UInt64 = 0
         var low: UInt64 = 0

@@ -7,52 +7,52 @@ public struct SearchCondition: Sendable {
     /// Parses the text of a request; without one, the condition matches every entry.
     public init(
         parsing text: [UInt8]?,
-        _ substitutions: inout Substitutions
+        _ substitutions: inout ExpressionPlaceholders
     ) throws(ExpressionError) {
         guard let text else { return }
         let tree = try ConditionExpression(parsing: text, kind: .searchCondition, &substitutions)
-        try self.collect(tree.root, of: tree)
+        try self.collectEqualities(tree.root, of: tree)
     }
 
-    private static func invalid(_ reason: String) -> ExpressionError {
+    private static func invalidConditionError(_ reason: String) -> ExpressionError {
         ExpressionError("Invalid SearchConditionExpression: " + reason)
     }
 
-    private mutating func collect(_ node: Int, of tree: ConditionExpression) throws(ExpressionError)
+    private mutating func collectEqualities(_ node: Int, of tree: ConditionExpression) throws(ExpressionError)
     {
         switch tree.nodes[node] {
         case .and(let left, let right):
-            try self.collect(Int(left), of: tree)
-            try self.collect(Int(right), of: tree)
+            try self.collectEqualities(Int(left), of: tree)
+            try self.collectEqualities(Int(right), of: tree)
         case .compare where self.terms.count > VectorIndex.filtersMax:
-            throw Self.invalid(
+            throw Self.invalidConditionError(
                 "SearchConditionExpression cannot have more than 1 partition key and more than "
                     + "\(VectorIndex.filtersMax) inline filter key comparisons"
             )
         case .compare(.equal, .path(let path), .value(let value)),
             .compare(.equal, .value(let value), .path(let path)):
             guard path.count == 1 else {
-                throw Self.invalid(
+                throw Self.invalidConditionError(
                     "SearchConditionExpression cannot have conditions on nested attributes"
                 )
             }
-            let name = tree.paths.attribute(of: path)
-            guard self.value(of: name) == nil else {
-                throw Self.invalid(
+            let name = tree.paths.rootAttribute(of: path)
+            guard self.requiredValue(of: name) == nil else {
+                throw Self.invalidConditionError(
                     "SearchConditionExpression must only contain one condition per attribute"
                 )
             }
             self.terms.append((name, tree.values[Int(value)]))
         case .compare(.equal, _, _):
-            throw Self.invalid("Each condition must compare one attribute with one value")
+            throw Self.invalidConditionError("Each condition must compare one attribute with one value")
         case .compare, .between:
-            throw Self.invalid("Invalid comparator used in SearchConditionExpression")
-        default: throw Self.invalid("Invalid operator used in SearchConditionExpression")
+            throw Self.invalidConditionError("Invalid comparator used in SearchConditionExpression")
+        default: throw Self.invalidConditionError("Invalid operator used in SearchConditionExpression")
         }
     }
 
     /// Returns the value that an attribute must have, if the condition names it.
-    public func value(of name: [UInt8]) -> PackedValue? {
+    public func requiredValue(of name: [UInt8]) -> PackedValue? {
         self.terms.first { $0.name == name }?.value
     }
 
@@ -61,8 +61,8 @@ public struct SearchCondition: Sendable {
     }
 
     /// Rejects a condition that omits the `HASH` attribute or does not fit the search schema.
-    public func check(against index: VectorIndex) throws(ExpressionError) {
-        if let key = index.hashKey, self.value(of: key.name) == nil {
+    public func validate(against index: VectorIndex) throws(ExpressionError) {
+        if let key = index.hashKey, self.requiredValue(of: key.name) == nil {
             throw ExpressionError(
                 self.terms.isEmpty
                     ? "SearchConditionExpression must be provided when SearchSchema has a HASH key"
@@ -74,13 +74,13 @@ public struct SearchCondition: Sendable {
             guard let element = index.schema.first(where: { $0.attribute.name == term.name }) else {
                 throw ExpressionError(
                     "SearchConditionExpression must not contain any attributes that is not in "
-                        + "SearchSchema. Invalid attribute: \(text(term.name))"
+                        + "SearchSchema. Invalid attribute: \(decodeUTF8(term.name))"
                 )
             }
             let expected = element.attribute.type.attributeType
             guard term.value.type == expected else {
                 throw ExpressionError(
-                    "Type of '\(text(term.name))' attribute in SearchConditionExpression "
+                    "Type of '\(decodeUTF8(term.name))' attribute in SearchConditionExpression "
                         + "(\(term.value.type.code)) does not match type in search schema "
                         + "(\(expected.code))"
                 )

@@ -10,29 +10,29 @@ extension UpdateExpression {
     public func apply(to item: Item?, key: Item) throws(ExpressionError) -> Item {
         let base = item ?? key
         var changes: [AttributeChange] = []
-        var inner: [InnerChange] = []
+        var inner: [NestedChange] = []
         changes.reserveCapacity(self.actions.count)
         // Every assigned value ends up in the item, so fail early if they alone are too large.
         var room = Self.valueBytesMax
         for action in self.actions {
             let path = action.path
-            let edit = try self.edit(action, of: base)
+            let edit = try self.evaluateAction(action, on: base)
             room -= edit?.value?.range.count ?? 0
             guard room >= 0 else { throw Self.tooLarge }
             if path.count == 1 {
                 if let edit {
                     changes.append(
-                        AttributeChange(name: self.paths.attribute(of: path), value: edit.value)
+                        AttributeChange(name: self.paths.rootAttribute(of: path), value: edit.value)
                     )
                 }
             } else {
                 // Where there is no item nothing has to be taken away.
                 if item == nil, case .remove = action { continue }
-                try self.checkParent(of: path, in: base)
-                if let edit { inner.append(InnerChange(path: path, value: edit.value)) }
+                try self.checkParentPath(of: path, in: base)
+                if let edit { inner.append(NestedChange(path: path, value: edit.value)) }
             }
         }
-        if !inner.isEmpty { try self.merge(inner, of: base, into: &changes) }
+        if !inner.isEmpty { try self.applyNestedChanges(inner, of: base, into: &changes) }
         let updated = base.applying(changes)
         try self.checkRequestSize()
         // The counted size is below four times the packed size, so small items need no counting.
@@ -50,29 +50,29 @@ extension UpdateExpression {
     // MARK: One action
 
     /// An action's new value for its path, or nil to remove it.
-    private struct Edit {
+    private struct ActionResult {
         let value: PackedValue?
     }
 
     /// Evaluates an action on the item before the update; nil when it changes nothing.
-    private func edit(_ action: UpdateAction, of item: Item) throws(ExpressionError) -> Edit? {
+    private func evaluateAction(_ action: UpdateAction, on item: Item) throws(ExpressionError) -> ActionResult? {
         switch action {
-        case .set(_, let operand): return Edit(value: try self.value(operand, item))
+        case .set(_, let operand): return ActionResult(value: try self.evaluateOperand(operand, on: item))
         case .remove(let path):
-            return self.paths.value(at: path, in: item) == nil ? nil : Edit(value: nil)
+            return self.paths.value(at: path, in: item) == nil ? nil : ActionResult(value: nil)
         case .add(let path, let index):
             let value = self.values[Int(index)]
-            guard let old = self.paths.value(at: path, in: item) else { return Edit(value: value) }
+            guard let old = self.paths.value(at: path, in: item) else { return ActionResult(value: value) }
             guard old.type == value.type else { throw self.incorrectType }
             if let left = old.number, let right = value.number {
-                return Edit(value: try Self.result(of: DecimalNumber.adding, left, right))
+                return ActionResult(value: try Self.applyArithmetic(DecimalNumber.adding, left: left, right: right))
             }
-            return Edit(value: old.union(value))
+            return ActionResult(value: old.union(value))
         case .delete(let path, let index):
             let value = self.values[Int(index)]
             guard let old = self.paths.value(at: path, in: item) else { return nil }
             guard old.type == value.type else { throw self.incorrectType }
-            return Edit(value: old.subtracting(value))
+            return ActionResult(value: old.subtracting(value))
         case .invalid: preconditionFailure("an update with a mistake was applied")
         }
     }
@@ -85,13 +85,13 @@ extension UpdateExpression {
         )
     }
 
-    private typealias Arithmetic =
+    private typealias ArithmeticOperation =
         (DecimalNumber, DecimalNumber) throws(NumberError) -> DecimalNumber
 
-    private static func result(
-        of arithmetic: Arithmetic,
-        _ left: DecimalNumber,
-        _ right: DecimalNumber
+    private static func applyArithmetic(
+        _ arithmetic: ArithmeticOperation,
+        left: DecimalNumber,
+        right: DecimalNumber
     ) throws(ExpressionError) -> PackedValue {
         do throws(NumberError) {
             return PackedValue(.number(try arithmetic(left, right)))
@@ -102,7 +102,7 @@ extension UpdateExpression {
     }
 
     /// Evaluates an operand; recursion is bounded by the parser's depth.
-    private func value(_ index: UInt16, _ item: Item) throws(ExpressionError) -> PackedValue {
+    private func evaluateOperand(_ index: UInt16, on item: Item) throws(ExpressionError) -> PackedValue {
         switch self.operands[Int(index)] {
         case .value(let index): return self.values[Int(index)]
         case .path(let path):
@@ -114,39 +114,39 @@ extension UpdateExpression {
             return value
         case .ifNotExists(let path, let other):
             if let value = self.paths.value(at: path, in: item) { return value }
-            return try self.value(other, item)
+            return try self.evaluateOperand(other, on: item)
         case .listAppend(let first, let second):
-            let head = try self.value(first, item)
-            let tail = try self.value(second, item)
+            let head = try self.evaluateOperand(first, on: item)
+            let tail = try self.evaluateOperand(second, on: item)
             guard head.type == .list, tail.type == .list else { throw self.incorrectType }
             guard head.range.count + tail.range.count <= Self.valueBytesMax else {
                 throw Self.tooLarge
             }
             return head.appending(tail)
         case .plus(let first, let second):
-            return try self.result(of: DecimalNumber.adding, first, second, item)
+            return try self.evaluateArithmetic(DecimalNumber.adding, left: first, right: second, on: item)
         case .minus(let first, let second):
-            return try self.result(of: DecimalNumber.subtracting, first, second, item)
+            return try self.evaluateArithmetic(DecimalNumber.subtracting, left: first, right: second, on: item)
         case .invalid: preconditionFailure("an update with a mistake was applied")
         }
     }
 
-    private func result(
-        of arithmetic: Arithmetic,
-        _ first: UInt16,
-        _ second: UInt16,
-        _ item: Item
+    private func evaluateArithmetic(
+        _ arithmetic: ArithmeticOperation,
+        left first: UInt16,
+        right second: UInt16,
+        on item: Item
     ) throws(ExpressionError) -> PackedValue {
-        let left = try self.value(first, item)
-        let right = try self.value(second, item)
+        let left = try self.evaluateOperand(first, on: item)
+        let right = try self.evaluateOperand(second, on: item)
         guard let left = left.number, let right = right.number else { throw self.incorrectType }
-        return try Self.result(of: arithmetic, left, right)
+        return try Self.applyArithmetic(arithmetic, left: left, right: right)
     }
 
     // MARK: Paths into attributes
 
     /// Rejects a path whose parent is not the map or list that its last element requires.
-    private func checkParent(of path: PathReference, in item: Item) throws(ExpressionError) {
+    private func checkParentPath(of path: PathReference, in item: Item) throws(ExpressionError) {
         var parent = path
         parent.count -= 1
         let type = self.paths.value(at: parent, in: item)?.type
@@ -162,7 +162,7 @@ extension UpdateExpression {
         }
     }
 
-    private struct InnerChange {
+    private struct NestedChange {
         let path: PathReference
         let value: PackedValue?
     }
@@ -172,18 +172,18 @@ extension UpdateExpression {
     /// Values are put first, in ascending order of their paths, so that those beyond a list's end
     /// are appended in the order of their indexes; then what goes away is removed in descending
     /// order, so that every index still counts from the list's original beginning.
-    private func merge(
-        _ inner: [InnerChange],
+    private func applyNestedChanges(
+        _ inner: [NestedChange],
         of item: Item,
         into changes: inout [AttributeChange]
     ) throws(ExpressionError) {
         let ascending = inner.sorted { self.paths.isLess($0.path, $1.path) }
         var start = 0
         while start < ascending.count {
-            let name = self.paths.attribute(of: ascending[start].path)
+            let name = self.paths.rootAttribute(of: ascending[start].path)
             var end = start + 1
             while end < ascending.count,
-                self.paths.attribute(of: ascending[end].path) == name
+                self.paths.rootAttribute(of: ascending[end].path) == name
             {
                 end += 1
             }
@@ -195,10 +195,10 @@ extension UpdateExpression {
                 guard value.depth + Int(change.path.count) - 1 <= ItemLimits.nestingMax else {
                     throw ExpressionError("Nesting Levels have exceeded supported limits")
                 }
-                tree.put(value.unpacked(), at: self.paths[change.path].dropFirst())
+                tree.setValue(value.unpacked(), at: self.paths[change.path].dropFirst())
             }
             for change in ascending[start..<end].reversed() where change.value == nil {
-                tree.put(nil, at: self.paths[change.path].dropFirst())
+                tree.setValue(nil, at: self.paths[change.path].dropFirst())
             }
             changes.append(AttributeChange(name: name, value: PackedValue(tree)))
             start = end
@@ -211,7 +211,7 @@ private struct AttributeChange {
     let name: [UInt8]
     let value: PackedValue?
 
-    func order(against entry: PackedEntry) -> ScalarOrder { entry.order(of: self.name) }
+    func compareName(to entry: PackedMapEntry) -> ScalarOrder { entry.compareName(self.name) }
 }
 
 extension Item {
@@ -221,33 +221,33 @@ extension Item {
             var item = self
             for change in changes {
                 if let value = change.value {
-                    item.set(change.name, value)
+                    item.setAttribute(change.name, to: value)
                 } else {
-                    item.remove(change.name)
+                    item.removeAttribute(change.name)
                 }
             }
             return item
         }
         // One walk over the attributes and the sorted changes.
-        let sorted = changes.sorted { ByteOrder.isLess($0.name, $1.name) }
-        var writer = ValueWriter(reserving: self.bytes.count + 64)
+        let sorted = changes.sorted { ByteComparison.isLess($0.name, $1.name) }
+        var writer = PackedValueWriter(reserving: self.bytes.count + 64)
         writer.beginItem()
         var next = 0
         for entry in self.entries {
-            var order = sorted[next...].first?.order(against: entry)
+            var order = sorted[next...].first?.compareName(to: entry)
             while order == .less {
-                writer.write(sorted[next])
+                writer.writeChange(sorted[next])
                 next += 1
-                order = sorted[next...].first?.order(against: entry)
+                order = sorted[next...].first?.compareName(to: entry)
             }
             if order == .equal {
-                writer.write(sorted[next])
+                writer.writeChange(sorted[next])
                 next += 1
             } else {
-                writer.write(entry)
+                writer.writeEntry(entry)
             }
         }
-        for change in sorted[next...] { writer.write(change) }
+        for change in sorted[next...] { writer.writeChange(change) }
         do {
             return try writer.endItem()
         } catch {
@@ -256,20 +256,19 @@ extension Item {
     }
 }
 
-extension ValueWriter {
-    fileprivate mutating func write(_ change: AttributeChange) {
+extension PackedValueWriter {
+    fileprivate mutating func writeChange(_ change: AttributeChange) {
         guard let value = change.value else { return }
-        self.name(change.name)
-        self.value(value)
+        self.writeName(change.name)
+        self.writePackedValue(value)
     }
 }
 
 extension AttributeValue {
-    /// Puts a value where a path leads from here, or removes what is there.
+    /// Sets the value at a path, or removes it if `value` is nil.
     ///
-    /// The parent exists, see ``UpdateExpression/checkParent(of:in:)``. An index beyond the end of
-    /// a list appends.
-    fileprivate mutating func put(_ value: AttributeValue?, at path: ArraySlice<PathElement>) {
+    /// The caller has checked that the parent exists. An index beyond the end of a list appends.
+    fileprivate mutating func setValue(_ value: AttributeValue?, at path: ArraySlice<PathElement>) {
         guard let element = path.first else {
             preconditionFailure("an attribute as a whole is not changed here")
         }
@@ -280,13 +279,13 @@ extension AttributeValue {
             if rest.isEmpty {
                 map[name] = value
             } else {
-                map[name]?.put(value, at: rest)
+                map[name]?.setValue(value, at: rest)
             }
             self = .map(map)
         case (.list(var list), .index(let index)):
             self = .null
             if !rest.isEmpty {
-                list[index].put(value, at: rest)
+                list[index].setValue(value, at: rest)
             } else if let value {
                 if index < list.count { list[index] = value } else { list.append(value) }
             } else {
@@ -301,14 +300,14 @@ extension AttributeValue {
 extension PackedValue {
     /// A list with the elements of another list after its own.
     fileprivate func appending(_ other: PackedValue) -> PackedValue {
-        var writer = ValueWriter(reserving: self.range.count + other.range.count)
+        var writer = PackedValueWriter(reserving: self.range.count + other.range.count)
         do {
             try writer.beginList()
         } catch {
             preconditionFailure("one list cannot be too deep: \(error)")
         }
-        for element in self.elements { writer.value(element) }
-        for element in other.elements { writer.value(element) }
+        for element in self.elements { writer.writePackedValue(element) }
+        for element in other.elements { writer.writePackedValue(element) }
         writer.endList()
         return writer.finishValue()
     }
@@ -327,21 +326,21 @@ extension PackedValue {
     fileprivate func subtracting(_ other: PackedValue) -> PackedValue? {
         switch (self.unpacked(), other.unpacked()) {
         case (.stringSet(let left), .stringSet(let right)):
-            difference(left, right, ByteOrder.isLess).map { PackedValue(.stringSet($0)) }
+            sortedDifference(left, minus: right, by: ByteComparison.isLess).map { PackedValue(.stringSet($0)) }
         case (.binarySet(let left), .binarySet(let right)):
-            difference(left, right, ByteOrder.isLess).map { PackedValue(.binarySet($0)) }
+            sortedDifference(left, minus: right, by: ByteComparison.isLess).map { PackedValue(.binarySet($0)) }
         case (.numberSet(let left), .numberSet(let right)):
-            difference(left, right, <).map { PackedValue(.numberSet($0)) }
+            sortedDifference(left, minus: right, by: <).map { PackedValue(.numberSet($0)) }
         default: preconditionFailure("two sets of one type")
         }
     }
 }
 
 /// The elements of one sorted array that another sorted array lacks; nil when there are none.
-private func difference<Element>(
+private func sortedDifference<Element>(
     _ one: [Element],
-    _ two: [Element],
-    _ isLess: (Element, Element) -> Bool
+    minus two: [Element],
+    by isLess: (Element, Element) -> Bool
 ) -> [Element]? {
     var kept: [Element] = []
     var next = 0

@@ -7,16 +7,16 @@ public import DataModel
 /// does not matter.
 public struct UpdateExpression: Sendable {
     /// The parsed parts, on the heap so that copying an expression retains one reference.
-    private final class Tree: Sendable {
+    private final class ParseTree: Sendable {
         let actions: [UpdateAction]
         let operands: [UpdateOperand]
-        let paths: PathTable
+        let paths: DocumentPathTable
         let values: [PackedValue]
 
         init(
             _ actions: [UpdateAction],
             _ operands: [UpdateOperand],
-            _ paths: PathTable,
+            _ paths: DocumentPathTable,
             _ values: [PackedValue]
         ) {
             (self.actions, self.operands) = (actions, operands)
@@ -24,7 +24,7 @@ public struct UpdateExpression: Sendable {
         }
     }
 
-    private let tree: Tree
+    private let tree: ParseTree
     /// Whether the update came from `AttributeUpdates`, for which DynamoDB has other error
     /// messages.
     var isLegacy = false
@@ -34,18 +34,18 @@ public struct UpdateExpression: Sendable {
     init(
         actions: [UpdateAction],
         operands: [UpdateOperand],
-        paths: PathTable,
+        paths: DocumentPathTable,
         values: [PackedValue],
         limitsRequestSize: Bool
     ) {
-        self.tree = Tree(actions, operands, paths, values)
+        self.tree = ParseTree(actions, operands, paths, values)
         self.limitsRequestSize = limitsRequestSize
     }
 
     var actions: [UpdateAction] { self.tree.actions }
     /// Operands refer to earlier ones by index.
     var operands: [UpdateOperand] { self.tree.operands }
-    var paths: PathTable { self.tree.paths }
+    var paths: DocumentPathTable { self.tree.paths }
     /// The request's expression attribute values.
     var values: [PackedValue] { self.tree.values }
 }
@@ -56,7 +56,7 @@ extension UpdateExpression {
     /// - Throws: DynamoDB's error for an invalid expression.
     public init(
         parsing text: [UInt8],
-        _ substitutions: inout Substitutions
+        _ substitutions: inout ExpressionPlaceholders
     ) throws(ExpressionError) {
         var parser = try UpdateParser(text, &substitutions)
         defer { swap(&substitutions, &parser.core.substitutions) }
@@ -70,7 +70,7 @@ extension UpdateExpression {
     public var operandAttributes: [[UInt8]] {
         self.operands.compactMap { operand in
             switch operand {
-            case .path(let path), .ifNotExists(let path, _): self.paths.attribute(of: path)
+            case .path(let path), .ifNotExists(let path, _): self.paths.rootAttribute(of: path)
             case .value, .listAppend, .plus, .minus, .invalid: nil
             }
         }
@@ -100,18 +100,18 @@ extension UpdateExpression {
         var map = AttributeMap()
         for case .set(let path, let operand) in self.actions where path.count == 1 {
             guard case .value(let value) = self.operands[Int(operand)] else { continue }
-            map[self.paths.attribute(of: path)] = self.values[Int(value)].unpacked()
+            map[self.paths.rootAttribute(of: path)] = self.values[Int(value)].unpacked()
         }
         return map.isEmpty ? nil : Item(map)
     }
 
     /// Rejects an update of a key attribute.
-    public func check(schema: KeySchema) throws(ExpressionError) {
+    public func rejectKeyUpdates(schema: KeySchema) throws(ExpressionError) {
         for action in self.actions {
-            let name = self.paths.attribute(of: action.path)
+            let name = self.paths.rootAttribute(of: action.path)
             guard schema.isKey(name) else { continue }
             throw ExpressionError(
-                "One or more parameter values were invalid: Cannot update attribute \(text(name)). "
+                "One or more parameter values were invalid: Cannot update attribute \(decodeUTF8(name)). "
                     + "This attribute is part of the key"
             )
         }

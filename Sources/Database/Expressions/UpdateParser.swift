@@ -8,16 +8,16 @@ struct UpdateParser: ~Copyable {
     /// The sections met so far.
     private var sections: [TokenKind] = []
 
-    init(_ text: [UInt8], _ substitutions: inout Substitutions) throws(ExpressionError) {
+    init(_ text: [UInt8], _ substitutions: inout ExpressionPlaceholders) throws(ExpressionError) {
         self.core = try Parser(text, .update, .update, &substitutions)
         self.actions.reserveCapacity(4)
         self.operands.reserveCapacity(4)
     }
 
     mutating func parse() throws(ExpressionError) -> UpdateExpression {
-        repeat { try self.section() } while self.core.token.kind != .end
-        self.core.recordPathClash(among: self.actions.map(\.path))
-        try self.core.finish()
+        repeat { try self.parseSection() } while self.core.token.kind != .end
+        self.core.recordPathConflict(among: self.actions.map(\.path))
+        try self.core.finishParsing()
         return UpdateExpression(
             actions: self.actions,
             operands: self.operands,
@@ -29,9 +29,9 @@ struct UpdateParser: ~Copyable {
 
     // MARK: Sections
 
-    private mutating func section() throws(ExpressionError) {
+    private mutating func parseSection() throws(ExpressionError) {
         let kind = self.core.token.kind
-        guard let name = Self.name(of: kind) else { throw self.core.syntaxError() }
+        guard let name = Self.sectionName(of: kind) else { throw self.core.syntaxError() }
         self.core.advance()
         if self.sections.contains(kind) {
             self.core.recordError(
@@ -41,16 +41,16 @@ struct UpdateParser: ~Copyable {
         }
         self.sections.append(kind)
         repeat {
-            let path = try self.core.path()
+            let path = try self.core.parsePath()
             switch kind {
-            case .set: try self.assignment(to: path)
+            case .set: try self.parseAssignment(to: path)
             case .remove: self.actions.append(.remove(path))
             default: try self.parseAddOrDelete(of: path, kind, name)
             }
         } while self.core.accept(.comma)
     }
 
-    private static func name(of kind: TokenKind) -> String? {
+    private static func sectionName(of kind: TokenKind) -> String? {
         switch kind {
         case .set: "SET"
         case .remove: "REMOVE"
@@ -60,10 +60,10 @@ struct UpdateParser: ~Copyable {
         }
     }
 
-    private mutating func assignment(to path: PathReference) throws(ExpressionError) {
+    private mutating func parseAssignment(to path: PathReference) throws(ExpressionError) {
         try self.core.expect(.equal)
         let operand = try self.parseAssignedValue()
-        self.actions.append(.set(path, self.add(operand)))
+        self.actions.append(.set(path, self.addOperand(operand)))
     }
 
     /// The value of an `ADD` or `DELETE`, whose path is consumed.
@@ -74,7 +74,7 @@ struct UpdateParser: ~Copyable {
     ) throws(ExpressionError) {
         let token = self.core.token
         try self.core.expect(.value)
-        guard let index = self.core.valueIndex(token) else {
+        guard let index = self.core.resolveValuePlaceholder(token) else {
             self.actions.append(.invalid(path))
             return
         }
@@ -83,14 +83,14 @@ struct UpdateParser: ~Copyable {
             self.core.recordError(
                 .operand,
                 "Incorrect operand type for operator or function; operator: \(name), operand type: "
-                    + "\(Self.longName(of: type)), typeSet: ALLOWED_FOR_ADD_OPERAND"
+                    + "\(Self.typeNameForError(type)), typeSet: ALLOWED_FOR_ADD_OPERAND"
             )
         }
         self.actions.append(kind == .add ? .add(path, index) : .delete(path, index))
     }
 
     /// The type names of this one error text.
-    private static func longName(of type: AttributeType) -> String {
+    private static func typeNameForError(_ type: AttributeType) -> String {
         switch type {
         case .null: "NULL"
         case .bool: "BOOLEAN"
@@ -107,14 +107,14 @@ struct UpdateParser: ~Copyable {
 
     // MARK: Operands
 
-    private mutating func add(_ operand: UpdateOperand) -> UInt16 {
+    private mutating func addOperand(_ operand: UpdateOperand) -> UInt16 {
         self.operands.append(operand)
         return UInt16(self.operands.count - 1)
     }
 
     /// An operand, or a sum or difference of two; parentheses may enclose it or its operands.
     private mutating func parseAssignedValue() throws(ExpressionError) -> UpdateOperand {
-        if self.core.isPartiQL { return try self.sum() }
+        if self.core.isPartiQL { return try self.parseSum() }
         let first: UpdateOperand
         if self.core.token.kind == .leftParenthesis {
             let open = self.core.token.start
@@ -127,58 +127,58 @@ struct UpdateParser: ~Copyable {
             case .path, .value, .ifNotExists, .listAppend, .invalid: break
             }
         } else {
-            first = try self.operand()
+            first = try self.parseOperand()
         }
         let kind = self.core.token.kind
-        return kind == .plus || kind == .minus ? try self.sum(with: first) : first
+        return kind == .plus || kind == .minus ? try self.parseSum(left: first) : first
     }
 
     /// A sum of any length, of any operands: statements may have them anywhere.
-    private mutating func sum() throws(ExpressionError) -> UpdateOperand {
-        var sum = try self.operand()
+    private mutating func parseSum() throws(ExpressionError) -> UpdateOperand {
+        var sum = try self.parseOperand()
         while self.core.token.kind == .plus || self.core.token.kind == .minus {
-            sum = try self.sum(with: sum)
+            sum = try self.parseSum(left: sum)
         }
         return sum
     }
 
     /// Parses the current `+` or `-` and the operand after it.
-    private mutating func sum(with first: UpdateOperand) throws(ExpressionError) -> UpdateOperand {
+    private mutating func parseSum(left first: UpdateOperand) throws(ExpressionError) -> UpdateOperand {
         let isPlus = self.core.token.kind == .plus
         self.core.countOperator()
         self.core.advance()
-        let second = try self.operand()
+        let second = try self.parseOperand()
         for operand in [first, second] { self.checkType(of: operand, is: .number, for: isPlus ? "+" : "-") }
-        let left = self.add(first)
-        let right = self.add(second)
+        let left = self.addOperand(first)
+        let right = self.addOperand(second)
         return isPlus ? .plus(left, right) : .minus(left, right)
     }
 
-    private mutating func operand() throws(ExpressionError) -> UpdateOperand {
+    private mutating func parseOperand() throws(ExpressionError) -> UpdateOperand {
         let token = self.core.token
         switch token.kind {
         case .leftParenthesis:
             try self.core.increaseDepth()
             self.core.advance()
-            let inner = try self.core.isPartiQL ? self.sum() : self.operand()
+            let inner = try self.core.isPartiQL ? self.parseSum() : self.parseOperand()
             try self.core.closeParenthesis(openedAt: token.start)
             return inner
         case .value:
             self.core.advance()
-            return self.core.valueIndex(token).map { .value($0) } ?? .invalid
+            return self.core.resolveValuePlaceholder(token).map { .value($0) } ?? .invalid
         case .identifier:
             self.core.advance()
-            if self.core.token.kind == .leftParenthesis { return try self.call(token) }
-            return .path(try self.core.path(beginningWith: token))
+            if self.core.token.kind == .leftParenthesis { return try self.parseFunctionCall(token) }
+            return .path(try self.core.parsePath(beginningWith: token))
         case .name:
             self.core.advance()
-            return .path(try self.core.path(beginningWith: token))
+            return .path(try self.core.parsePath(beginningWith: token))
         default: throw self.core.syntaxError()
         }
     }
 
     /// A call whose name is consumed; the current token is the parenthesis.
-    private mutating func call(_ token: Token) throws(ExpressionError) -> UpdateOperand {
+    private mutating func parseFunctionCall(_ token: Token) throws(ExpressionError) -> UpdateOperand {
         self.core.countOperator()
         try self.core.increaseDepth()
         self.core.advance()
@@ -186,7 +186,7 @@ struct UpdateParser: ~Copyable {
         var second = UpdateOperand.invalid
         var count = 0
         repeat {
-            let argument = try self.core.isPartiQL ? self.sum() : self.operand()
+            let argument = try self.core.isPartiQL ? self.parseSum() : self.parseOperand()
             if count == 0 { first = argument } else if count == 1 { second = argument }
             count += 1
         } while self.core.accept(.comma)
@@ -208,28 +208,28 @@ struct UpdateParser: ~Copyable {
             return .invalid
         }
         guard count == 2 else {
-            self.core.recordOperandCountError(text(name), count)
+            self.core.recordOperandCountError(decodeUTF8(name), count)
             return .invalid
         }
         if isAppend {
             for operand in [first, second] { self.checkType(of: operand, is: .list, for: "list_append") }
-            let left = self.add(first)
-            let right = self.add(second)
+            let left = self.addOperand(first)
+            let right = self.addOperand(second)
             return .listAppend(left, right)
         }
         guard case .path(let path) = first else {
             if case .invalid = first { return .invalid }
-            self.core.recordPathRequired("if_not_exists")
+            self.core.recordPathRequiredError("if_not_exists")
             return .invalid
         }
-        return .ifNotExists(path, self.add(second))
+        return .ifNotExists(path, self.addOperand(second))
     }
 
     private mutating func recordUnknownFunction(_ name: ArraySlice<UInt8>) {
         let problem =
             ConditionFunction(name) == nil
             ? "Invalid function name" : "The function is not allowed in an update expression"
-        self.core.recordError(.unknownUpdateFunction, "\(problem); function: \(text(name))")
+        self.core.recordError(.unknownUpdateFunction, "\(problem); function: \(decodeUTF8(name))")
     }
 
     /// Records an error for a value whose type an operator or function does not accept.

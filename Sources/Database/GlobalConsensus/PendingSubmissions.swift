@@ -8,8 +8,8 @@ import Raft
 /// the voter applies an entry of a later term, or a later submission of its own, any earlier one
 /// that is missing can never appear and is safe to resubmit.
 struct PendingSubmissions {
-    private struct Pending {
-        var content: Submission.Content
+    private struct QueuedSubmission {
+        var content: SharedLogSubmission.Content
         /// The requests that wait for the submission.
         var tickets: [UInt64]
         var deadline: Instant
@@ -21,9 +21,9 @@ struct PendingSubmissions {
     private let origin: RegionID
     private let epoch: UInt64
     private var count: UInt64 = 0
-    private var unsent: [Pending] = []
+    private var unsent: [QueuedSubmission] = []
     /// The submissions in flight, ordered by number.
-    private var sent: ArraySlice<Pending> = []
+    private var sent: ArraySlice<QueuedSubmission> = []
     private(set) var ticketCount = 0
     private var bytes = 0
 
@@ -38,7 +38,7 @@ struct PendingSubmissions {
 
     var isEmpty: Bool { self.unsent.isEmpty && self.sent.isEmpty }
 
-    mutating func add(_ content: Submission.Content, _ ticket: UInt64?, now: Instant, _ bug: Bug?) {
+    mutating func enqueue(_ content: SharedLogSubmission.Content, ticket: UInt64?, now: Instant, _ bug: InjectedBug?) {
         let tickets = ticket.map { [$0] } ?? []
         self.ticketCount += tickets.count
         self.bytes += content.bytes
@@ -50,13 +50,13 @@ struct PendingSubmissions {
             return self.sent[self.sent.endIndex - 1].tickets += tickets
         }
         let deadline = now + QuorumLimits.requestTimeout
-        self.unsent.append(Pending(content: content, tickets: tickets, deadline: deadline))
+        self.unsent.append(QueuedSubmission(content: content, tickets: tickets, deadline: deadline))
     }
 
     /// Numbers the unsent submissions for the leader of `term`, marks them as sent and returns
     /// them.
-    mutating func takeUnsent(in term: Term, now: Instant, _ bug: Bug?) -> [Submission] {
-        if bug == .resubmittedTooSoon { self.requeue { $0.term < term } }
+    mutating func takeUnsent(in term: Term, now: Instant, _ bug: InjectedBug?) -> [SharedLogSubmission] {
+        if bug == .resubmittedTooSoon { self.requeueLost { $0.term < term } }
         let leaving = self.unsent
         self.unsent = []
         return leaving.map { open in
@@ -64,43 +64,43 @@ struct PendingSubmissions {
             self.count += 1
             (open.term, open.count, open.sentAt) = (term, self.count, now)
             self.sent.append(open)
-            let number = Submission.Number(epoch: self.epoch, count: self.count)
-            return Submission(origin: self.origin, number: number, content: open.content)
+            let number = SharedLogSubmission.SequenceNumber(epoch: self.epoch, count: self.count)
+            return SharedLogSubmission(origin: self.origin, number: number, content: open.content)
         }
     }
 
     /// Returns whether the last submission is overdue, with no later one to reveal its loss.
-    func mayBeLost(now: Instant) -> Bool {
+    func isLastSubmissionOverdue(now: Instant) -> Bool {
         self.sent.last.map { now.since($0.sentAt) > QuorumLimits.lossTimeout } == true
     }
 
     /// Requeues the submissions that an applied entry proves lost, and returns the entry's tickets.
-    mutating func markApplied(_ submission: Submission?, in term: Term) -> [UInt64] {
-        self.requeue { $0.term < term }
+    mutating func markApplied(_ submission: SharedLogSubmission?, in term: Term) -> [UInt64] {
+        self.requeueLost { $0.term < term }
         guard let submission, submission.origin == self.origin,
             submission.number.epoch == self.epoch
         else { return [] }
-        self.requeue { $0.count < submission.number.count }
+        self.requeueLost { $0.count < submission.number.count }
         return self.remove(submission.number)
     }
 
     /// Removes a sent submission and returns its tickets.
-    mutating func remove(_ number: Submission.Number) -> [UInt64] {
+    mutating func remove(_ number: SharedLogSubmission.SequenceNumber) -> [UInt64] {
         guard number.epoch == self.epoch,
             let index = self.sent.firstIndex(where: { $0.count >= number.count }),
             self.sent[index].count == number.count
         else { return [] }
         let isFirst = index == self.sent.startIndex
-        return self.close(isFirst ? self.sent.removeFirst() : self.sent.remove(at: index))
+        return self.releaseTickets(of: isFirst ? self.sent.removeFirst() : self.sent.remove(at: index))
     }
 
     /// Removes the submissions past their deadline and returns their rejections.
-    mutating func expire(at now: Instant) -> [(ticket: UInt64, SubmissionRejection)] {
+    mutating func removeExpired(at now: Instant) -> [(ticket: UInt64, SubmissionRejection)] {
         let (unsent, sent) = (self.unsent, Array(self.sent))
         var expired: [(ticket: UInt64, SubmissionRejection)] = []
         for (all, rejection) in [(unsent, SubmissionRejection.unavailable), (sent, .unknown)] {
             for open in all where open.deadline <= now {
-                expired += self.close(open).map { ($0, rejection) }
+                expired += self.releaseTickets(of: open).map { ($0, rejection) }
             }
         }
         self.unsent = unsent.filter { $0.deadline > now }
@@ -108,14 +108,14 @@ struct PendingSubmissions {
         return expired
     }
 
-    private mutating func requeue(while isLost: (Pending) -> Bool) {
+    private mutating func requeueLost(while isLost: (QueuedSubmission) -> Bool) {
         let lost = self.sent.prefix(while: isLost).count
         guard lost > 0 else { return }
         self.unsent.insert(contentsOf: self.sent.prefix(lost), at: 0)
         self.sent.removeFirst(lost)
     }
 
-    private mutating func close(_ open: Pending) -> [UInt64] {
+    private mutating func releaseTickets(of open: QueuedSubmission) -> [UInt64] {
         self.ticketCount -= open.tickets.count
         self.bytes -= open.content.bytes
         return open.tickets

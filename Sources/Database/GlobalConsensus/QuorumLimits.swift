@@ -7,7 +7,7 @@ public enum QuorumLimits {
     /// The interval between a voter's heartbeats.
     static let heartbeat: Nanoseconds = .milliseconds(150)
     /// The silence on a direct link after which messages are relayed through the third region.
-    static let detourAfter: Nanoseconds = .milliseconds(500)
+    static let relayAfter: Nanoseconds = .milliseconds(500)
     /// The silence on all routes after which a region counts as lost.
     public static let failureTimeout: Nanoseconds = .milliseconds(1_200)
     /// The factor by which Raft's clock is slowed, since its timeouts are tuned for one region.

@@ -7,7 +7,7 @@ public struct QuorumMessage: Equatable, Sendable {
         case heartbeat(Heartbeat)
         case raft(RaftMessage)
         /// A submission that only the leader of this term may accept.
-        case submit(Term, Submission)
+        case submit(Term, SharedLogSubmission)
         case rejected(epoch: UInt64, count: UInt64, SubmissionRejection)
     }
 
@@ -17,7 +17,7 @@ public struct QuorumMessage: Equatable, Sendable {
         var leads: Bool
         var commit: LogIndex
         /// Every region has the log up to here.
-        var floor: LogIndex
+        var replicatedThrough: LogIndex
         /// Whether the sender receives the recipient's messages over the direct link.
         var hasDirectContact: Bool
         /// Whether the sender's region has persisted the log's end.
@@ -33,49 +33,49 @@ public struct QuorumMessage: Equatable, Sendable {
     public let node: NodeID
     let epoch: UInt64
     /// Whether the message was relayed through the third region.
-    var isDetoured = false
+    var isRelayed = false
     public let body: Body
 }
 
 extension QuorumMessage {
     public func encode(into writer: inout ByteWriter) {
-        writer.u8(self.from.rank)
-        writer.u8(self.to.rank)
-        writer.u16(self.node.index)
-        writer.varint(self.epoch)
-        writer.bool(self.isDetoured)
+        writer.writeU8(self.from.rank)
+        writer.writeU8(self.to.rank)
+        writer.writeU16(self.node.index)
+        writer.writeVarint(self.epoch)
+        writer.writeBool(self.isRelayed)
         switch self.body {
         case .heartbeat(let heartbeat):
-            writer.u8(1)
+            writer.writeU8(1)
             heartbeat.encode(into: &writer)
         case .raft(let message):
-            writer.u8(2)
+            writer.writeU8(2)
             message.encode(into: &writer)
         case .submit(let term, let submission):
-            writer.u8(3)
-            writer.varint(term.value)
+            writer.writeU8(3)
+            writer.writeVarint(term.value)
             submission.encode(into: &writer)
         case .rejected(let epoch, let count, let rejection):
-            writer.u8(4)
-            writer.varint(epoch)
-            writer.varint(count)
-            writer.u8(rejection.rawValue)
+            writer.writeU8(4)
+            writer.writeVarint(epoch)
+            writer.writeVarint(count)
+            writer.writeU8(rejection.rawValue)
         }
     }
 
     public init(decoding reader: inout ByteReader) throws(DecodingError) {
-        self.from = RegionID(try reader.u8())
-        self.to = RegionID(try reader.u8())
-        self.node = NodeID(try reader.u16())
-        self.epoch = try reader.varint()
-        self.isDetoured = try reader.bool()
-        switch try reader.u8() {
+        self.from = RegionID(try reader.readU8())
+        self.to = RegionID(try reader.readU8())
+        self.node = NodeID(try reader.readU16())
+        self.epoch = try reader.readVarint()
+        self.isRelayed = try reader.readBool()
+        switch try reader.readU8() {
         case 1: self.body = .heartbeat(try Heartbeat(decoding: &reader))
         case 2: self.body = .raft(try RaftMessage(decoding: &reader))
-        case 3: self.body = .submit(Term(try reader.varint()), try Submission(decoding: &reader))
+        case 3: self.body = .submit(Term(try reader.readVarint()), try SharedLogSubmission(decoding: &reader))
         case 4:
-            let (epoch, count) = (try reader.varint(), try reader.varint())
-            self.body = .rejected(epoch: epoch, count: count, try reader.enumCase())
+            let (epoch, count) = (try reader.readVarint(), try reader.readVarint())
+            self.body = .rejected(epoch: epoch, count: count, try reader.readEnum())
         default: throw DecodingError(offset: reader.offset)
         }
     }
@@ -83,24 +83,24 @@ extension QuorumMessage {
 
 extension QuorumMessage.Heartbeat {
     fileprivate func encode(into writer: inout ByteWriter) {
-        writer.varint(self.term.value)
-        writer.bool(self.leads)
-        writer.varint(self.commit.value)
-        writer.varint(self.floor.value)
-        writer.bool(self.hasDirectContact)
-        writer.bool(self.hasEnded)
-        writer.u64(self.sentAt.nanoseconds)
-        writer.u64(self.echo.nanoseconds)
+        writer.writeVarint(self.term.value)
+        writer.writeBool(self.leads)
+        writer.writeVarint(self.commit.value)
+        writer.writeVarint(self.replicatedThrough.value)
+        writer.writeBool(self.hasDirectContact)
+        writer.writeBool(self.hasEnded)
+        writer.writeU64(self.sentAt.nanoseconds)
+        writer.writeU64(self.echo.nanoseconds)
     }
 
     fileprivate init(decoding reader: inout ByteReader) throws(DecodingError) {
-        self.term = Term(try reader.varint())
-        self.leads = try reader.bool()
-        self.commit = LogIndex(try reader.varint())
-        self.floor = LogIndex(try reader.varint())
-        self.hasDirectContact = try reader.bool()
-        self.hasEnded = try reader.bool()
-        self.sentAt = Instant(nanoseconds: try reader.u64())
-        self.echo = Instant(nanoseconds: try reader.u64())
+        self.term = Term(try reader.readVarint())
+        self.leads = try reader.readBool()
+        self.commit = LogIndex(try reader.readVarint())
+        self.replicatedThrough = LogIndex(try reader.readVarint())
+        self.hasDirectContact = try reader.readBool()
+        self.hasEnded = try reader.readBool()
+        self.sentAt = Instant(nanoseconds: try reader.readU64())
+        self.echo = Instant(nanoseconds: try reader.readU64())
     }
 }

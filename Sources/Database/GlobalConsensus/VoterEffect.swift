@@ -13,7 +13,7 @@ public enum VoterEffect: Equatable, Sendable {
 }
 
 /// The persisted state of a region's voter.
-public struct VoterRecord: Equatable, Sendable {
+public struct PersistedVoterState: Equatable, Sendable {
     public var term = Term.zero
     public var vote: RegionID?
     /// The entry before the first retained one.

@@ -26,37 +26,37 @@ struct VoterLink {
         self.epoch = message.epoch
         self.node = message.node
         self.lastContact = now
-        if !message.isDetoured { self.lastDirectContact = now }
+        if !message.isRelayed { self.lastDirectContact = now }
         guard case .heartbeat(let heartbeat) = message.body else { return }
         // Direct and relayed heartbeats can overtake each other.
-        if message.isDetoured, self.hasDirectContact(now: now) { return }
+        if message.isRelayed, self.hasDirectContact(now: now) { return }
         self.heartbeat = heartbeat
-        let isPrompt = now.since(heartbeat.echo) < QuorumLimits.responseTimeMax && self.isDirect(now: now)
+        let isPrompt = now.since(heartbeat.echo) < QuorumLimits.responseTimeMax && self.canSendDirectly(now: now)
         self.promptSince = isPrompt ? self.promptSince ?? now : nil
     }
 
-    func isAlive(now: Instant) -> Bool { Self.isWithin(QuorumLimits.failureTimeout, self.lastContact, now) }
+    func isAlive(now: Instant) -> Bool { Self.isRecent(within: QuorumLimits.failureTimeout, time: self.lastContact, now: now) }
 
     func hasDirectContact(now: Instant) -> Bool {
-        Self.isWithin(QuorumLimits.detourAfter, self.lastDirectContact, now)
+        Self.isRecent(within: QuorumLimits.relayAfter, time: self.lastDirectContact, now: now)
     }
 
     /// Returns whether direct messages are known to reach the region.
-    func isDirect(now: Instant) -> Bool {
+    func canSendDirectly(now: Instant) -> Bool {
         self.heartbeat?.hasDirectContact == true
-            && Self.isWithin(QuorumLimits.detourAfter, self.lastContact, now)
+            && Self.isRecent(within: QuorumLimits.relayAfter, time: self.lastContact, now: now)
     }
 
     /// Returns whether the link has been fast and direct long enough for the region to lead.
     func isStable(now: Instant) -> Bool {
-        guard let since = self.promptSince, self.isDirect(now: now) else { return false }
+        guard let since = self.promptSince, self.canSendDirectly(now: now) else { return false }
         return now.since(since) >= QuorumLimits.returnDelay
     }
 
     /// Restarts the period for which the link must be stable before another leadership transfer.
-    mutating func resetStability() { self.promptSince = nil }
+    mutating func restartStabilityTimer() { self.promptSince = nil }
 
-    private static func isWithin(_ span: Nanoseconds, _ time: Instant?, _ now: Instant) -> Bool {
+    private static func isRecent(within span: Nanoseconds, time: Instant?, now: Instant) -> Bool {
         time.map { now.since($0) <= span } == true
     }
 }

@@ -56,7 +56,7 @@ public struct BacklogMeter: Equatable, Sendable {
     /// Corrects the backlog's age with a commit time read from the log.
     ///
     /// A new leader starts with totals only and learns the true age from its first read.
-    public mutating func recordEarlierCommit(ordinal: UInt64, committedAt instant: Instant) {
+    public mutating func correctOldestCommitTime(ordinal: UInt64, committedAt instant: Instant) {
         guard ordinal > self.acknowledged.changes, ordinal <= self.committed.changes,
             let first = self.samples.first, instant < first.at
         else { return }
@@ -82,7 +82,7 @@ public struct BacklogMeter: Equatable, Sendable {
     public var oldest: Instant? { self.backlogChanges == 0 ? nil : self.samples.first?.at }
 
     /// Returns the age of the oldest unacknowledged change, or zero if there is none.
-    public func watermarkAge(now: Instant) -> Nanoseconds { self.oldest.map { now.since($0) } ?? 0 }
+    public func oldestUnackedAge(now: Instant) -> Nanoseconds { self.oldest.map { now.since($0) } ?? 0 }
 
     /// Returns a description of each violated invariant.
     public func checkInvariants() -> [String] {

@@ -38,36 +38,36 @@ public struct RemoteChange: Equatable, Sendable {
 
     public func encode(into writer: inout ByteWriter) {
         let hasOthers = !self.version.others.isEmpty
-        writer.u8(
+        writer.writeU8(
             (self.image == nil ? 1 : 0) | (hasOthers ? 2 : 0) | (self.transaction != nil ? 4 : 0)
                 | (self.coalescedTransactions.isEmpty ? 0 : 8)
         )
-        writer.varint(self.ordinal)
-        writer.u64(self.committedAt.nanoseconds)
+        writer.writeVarint(self.ordinal)
+        writer.writeU64(self.committedAt.nanoseconds)
         self.version.timestamp.encode(into: &writer)
-        if hasOthers { self.version.encodeOthers(into: &writer) }
-        writer.block(self.key)
-        if let image = self.image { writer.block(image) }
+        if hasOthers { self.version.encodeOtherRegions(into: &writer) }
+        writer.writeSizedBytes(self.key)
+        if let image = self.image { writer.writeSizedBytes(image) }
         self.transaction?.encode(into: &writer)
         guard !self.coalescedTransactions.isEmpty else { return }
-        writer.varint(UInt64(self.coalescedTransactions.count))
+        writer.writeVarint(UInt64(self.coalescedTransactions.count))
         for tag in self.coalescedTransactions { tag.encode(into: &writer) }
     }
 
     public init(from reader: inout ByteReader) throws(DecodingError) {
-        let flags = try reader.u8()
+        let flags = try reader.readU8()
         guard flags <= 15 else { throw DecodingError(offset: reader.offset - 1) }
-        self.ordinal = try reader.varint()
-        self.committedAt = Instant(nanoseconds: try reader.u64())
+        self.ordinal = try reader.readVarint()
+        self.committedAt = Instant(nanoseconds: try reader.readU64())
         let timestamp = try HybridTimestamp(from: &reader)
         self.version =
             flags & 2 != 0
             ? try VersionVector(timestamp: timestamp, othersFrom: &reader) : VersionVector(timestamp)
-        self.key = try reader.block()
-        self.image = flags & 1 == 0 ? try reader.block() : nil
+        self.key = try reader.readSizedBytes()
+        self.image = flags & 1 == 0 ? try reader.readSizedBytes() : nil
         self.transaction = flags & 4 != 0 ? try TransactionTag(from: &reader) : nil
         guard flags & 8 != 0 else { return }
-        for _ in 0..<(try reader.count()) {
+        for _ in 0..<(try reader.readCount()) {
             self.coalescedTransactions.append(try TransactionTag(from: &reader))
         }
     }
@@ -79,7 +79,7 @@ public struct RemoteChange: Equatable, Sendable {
 /// still counts all of them.
 public struct ChangeBatch: Equatable, Sendable {
     /// The part of the source's change sequence that a batch covers.
-    public enum Extent: Equatable, Sendable {
+    public enum SequenceCoverage: Equatable, Sendable {
         /// The changes `previous + 1 ... upTo`.
         case following(previous: UInt64, upTo: UInt64)
         /// A backfill chunk, which advances no cursor.
@@ -95,7 +95,7 @@ public struct ChangeBatch: Equatable, Sendable {
     public var epoch: UInt64
     /// The source partition's key range; every overlapping destination partition tracks the stream.
     public var range: KeyRange
-    public var extent: Extent
+    public var extent: SequenceCoverage
     /// When it was sent, on the reference clock; zero for a backfill, which is not measured.
     public var sentAt = Instant.zero
     public var changes: [RemoteChange]
@@ -104,7 +104,7 @@ public struct ChangeBatch: Equatable, Sendable {
         source: RegionID,
         epoch: UInt64,
         range: KeyRange = .whole,
-        extent: Extent,
+        extent: SequenceCoverage,
         changes: [RemoteChange]
     ) {
         self.source = source
@@ -124,43 +124,43 @@ public struct ChangeBatch: Equatable, Sendable {
     }
 
     public func encode(into writer: inout ByteWriter) {
-        writer.u8(self.source.rank)
-        writer.varint(self.epoch)
+        writer.writeU8(self.source.rank)
+        writer.writeVarint(self.epoch)
         self.range.encode(into: &writer)
         switch self.extent {
         case .following(let previous, let upTo):
-            writer.u8(0)
-            writer.varint(previous)
-            writer.varint(upTo)
-        case .backfill: writer.u8(1)
-        case .query: writer.u8(3)
+            writer.writeU8(0)
+            writer.writeVarint(previous)
+            writer.writeVarint(upTo)
+        case .backfill: writer.writeU8(1)
+        case .query: writer.writeU8(3)
         case .backfilled(let upTo):
-            writer.u8(2)
-            writer.varint(upTo)
+            writer.writeU8(2)
+            writer.writeVarint(upTo)
         }
-        writer.u64(self.sentAt.nanoseconds)
-        writer.varint(UInt64(self.changes.count))
+        writer.writeU64(self.sentAt.nanoseconds)
+        writer.writeVarint(UInt64(self.changes.count))
         for change in self.changes { change.encode(into: &writer) }
     }
 
     public init(from reader: inout ByteReader) throws(DecodingError) {
-        self.source = RegionID(try reader.u8())
-        self.epoch = try reader.varint()
+        self.source = RegionID(try reader.readU8())
+        self.epoch = try reader.readVarint()
         self.range = try KeyRange(from: &reader)
-        switch try reader.u8() {
+        switch try reader.readU8() {
         case 0:
-            let previous = try reader.varint()
-            let upTo = try reader.varint()
+            let previous = try reader.readVarint()
+            let upTo = try reader.readVarint()
             guard previous < upTo else { throw DecodingError(offset: reader.offset) }
             self.extent = .following(previous: previous, upTo: upTo)
         case 1: self.extent = .backfill
-        case 2: self.extent = .backfilled(upTo: try reader.varint())
+        case 2: self.extent = .backfilled(upTo: try reader.readVarint())
         case 3: self.extent = .query
         default: throw DecodingError(offset: reader.offset - 1)
         }
-        self.sentAt = Instant(nanoseconds: try reader.u64())
+        self.sentAt = Instant(nanoseconds: try reader.readU64())
         self.changes = []
-        let count = try reader.count()
+        let count = try reader.readCount()
         // A change takes over 16 bytes, which bounds the memory that a corrupt count can claim.
         self.changes.reserveCapacity(min(count, reader.remaining / 16))
         for _ in 0..<count {

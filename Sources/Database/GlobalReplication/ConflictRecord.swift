@@ -6,7 +6,7 @@ public import Primitives
 /// them.
 public struct ConflictRecord: Equatable, Sendable {
     /// The causal relation between the loser and the winner.
-    public enum Relation: UInt8, Sendable {
+    public enum CausalRelation: UInt8, Sendable {
         /// Neither writer had seen the other's write: a true conflict.
         case concurrent = 0
         /// The loser causally followed the winner, but clock skew gave it the smaller timestamp.
@@ -16,7 +16,7 @@ public struct ConflictRecord: Equatable, Sendable {
     }
 
     /// The value that a write stored or would have stored.
-    public enum Image: Equatable, Sendable {
+    public enum ItemImage: Equatable, Sendable {
         case deletion
         case item([UInt8])
         /// A larger image, of which only the size is kept.
@@ -34,14 +34,14 @@ public struct ConflictRecord: Equatable, Sendable {
     /// The nanoseconds by which each timestamp was ahead of the unskewed clock, if known.
     public var winnerLead: Int64?
     public var loserLead: Int64?
-    public var relation: Relation
+    public var relation: CausalRelation
     /// The region that resolved the conflict; every region picks the same winner.
     public var decidedBy: RegionID
     public var decidedAt: Instant
     /// The unskewed time of resolution if known, and otherwise the node's wall-clock time.
     public var decidedAtWall: WallTime
-    public var winnerImage: Image
-    public var loserImage: Image
+    public var winnerImage: ItemImage
+    public var loserImage: ItemImage
     /// The transactions that made the writes, if any.
     public var winnerTransaction: TransactionTag?
     public var loserTransaction: TransactionTag?
@@ -53,12 +53,12 @@ public struct ConflictRecord: Equatable, Sendable {
         loser: HybridTimestamp,
         winnerLead: Int64? = nil,
         loserLead: Int64? = nil,
-        relation: Relation,
+        relation: CausalRelation,
         decidedBy: RegionID,
         decidedAt: Instant,
         decidedAtWall: WallTime,
-        winnerImage: Image,
-        loserImage: Image
+        winnerImage: ItemImage,
+        loserImage: ItemImage
     ) {
         self.table = table
         self.key = key
@@ -75,71 +75,71 @@ public struct ConflictRecord: Equatable, Sendable {
     }
 
     /// Returns the ledger's form of an image; nil means a deletion.
-    public static func retainedImage(_ image: [UInt8]?) -> Image {
+    public static func sizeLimitedImage(_ image: [UInt8]?) -> ItemImage {
         guard let image else { return .deletion }
         return image.count <= self.imageBytesMax ? .item(image) : .omitted(size: image.count)
     }
 
     public func encode(into writer: inout ByteWriter) {
-        writer.string(self.table)
-        writer.block(self.key)
+        writer.writeString(self.table)
+        writer.writeSizedBytes(self.key)
         self.winner.encode(into: &writer)
         self.loser.encode(into: &writer)
         for lead in [self.winnerLead, self.loserLead] {
-            writer.optional(lead) { $0.u64(UInt64(bitPattern: $1)) }
+            writer.writeOptional(lead) { $0.writeU64(UInt64(bitPattern: $1)) }
         }
-        writer.u8(self.relation.rawValue)
-        writer.u8(self.decidedBy.rank)
-        writer.u64(self.decidedAt.nanoseconds)
-        writer.u64(self.decidedAtWall.nanoseconds)
+        writer.writeU8(self.relation.rawValue)
+        writer.writeU8(self.decidedBy.rank)
+        writer.writeU64(self.decidedAt.nanoseconds)
+        writer.writeU64(self.decidedAtWall.nanoseconds)
         self.winnerImage.encode(into: &writer)
         self.loserImage.encode(into: &writer)
         for tag in [self.winnerTransaction, self.loserTransaction] {
-            writer.bool(tag != nil)
+            writer.writeBool(tag != nil)
             tag?.encode(into: &writer)
         }
     }
 
     public init(from reader: inout ByteReader) throws(DecodingError) {
-        self.table = try reader.string()
-        self.key = try reader.block()
+        self.table = try reader.readString()
+        self.key = try reader.readSizedBytes()
         self.winner = try HybridTimestamp(from: &reader)
         self.loser = try HybridTimestamp(from: &reader)
-        self.winnerLead = try reader.bool() ? Int64(bitPattern: try reader.u64()) : nil
-        self.loserLead = try reader.bool() ? Int64(bitPattern: try reader.u64()) : nil
-        guard let relation = Relation(rawValue: try reader.u8()) else {
+        self.winnerLead = try reader.readBool() ? Int64(bitPattern: try reader.readU64()) : nil
+        self.loserLead = try reader.readBool() ? Int64(bitPattern: try reader.readU64()) : nil
+        guard let relation = CausalRelation(rawValue: try reader.readU8()) else {
             throw DecodingError(offset: reader.offset - 1)
         }
         self.relation = relation
-        self.decidedBy = RegionID(try reader.u8())
-        self.decidedAt = Instant(nanoseconds: try reader.u64())
-        self.decidedAtWall = try reader.time()
-        self.winnerImage = try Image(from: &reader)
-        self.loserImage = try Image(from: &reader)
-        self.winnerTransaction = try reader.bool() ? try TransactionTag(from: &reader) : nil
-        self.loserTransaction = try reader.bool() ? try TransactionTag(from: &reader) : nil
+        self.decidedBy = RegionID(try reader.readU8())
+        self.decidedAt = Instant(nanoseconds: try reader.readU64())
+        self.decidedAtWall = try reader.readWallTime()
+        self.winnerImage = try ItemImage(from: &reader)
+        self.loserImage = try ItemImage(from: &reader)
+        self.winnerTransaction = try reader.readBool() ? try TransactionTag(from: &reader) : nil
+        self.loserTransaction = try reader.readBool() ? try TransactionTag(from: &reader) : nil
     }
 }
 
-extension ConflictRecord.Image {
+extension ConflictRecord.ItemImage {
     fileprivate func encode(into writer: inout ByteWriter) {
         switch self {
-        case .deletion: writer.u8(0)
+        case .deletion: writer.writeU8(0)
         case .item(let bytes):
-            writer.u8(1)
-            writer.block(bytes)
+            writer.writeU8(1)
+            writer.writeSizedBytes(bytes)
         case .omitted(let size):
-            writer.u8(2)
-            writer.varint(UInt64(size))
+            writer.writeU8(2)
+            writer.writeVarint(UInt64(size))
         }
     }
 
     fileprivate init(from reader: inout ByteReader) throws(DecodingError) {
-        switch try reader.u8() {
+        switch try reader.readU8() {
         case 0: self = .deletion
-        case 1: self = .item(try reader.block())
+        case 1: self = .item(try reader.readSizedBytes())
         case 2:
-            let size = try reader.varint()
+            let size = try reader.readVarint()
             guard size <= 1 << 32 else { throw DecodingError(offset: reader.offset) }
             self = .omitted(size: Int(size))
         default: throw DecodingError(offset: reader.offset - 1)

@@ -23,7 +23,7 @@ public struct Histogram: Equatable, Sendable {
     public var mean: Nanoseconds { self.count == 0 ? 0 : self.sum / self.count }
 
     public mutating func record(_ value: Nanoseconds) {
-        self.add(1, at: LogLinearBuckets.bucket(of: value))
+        self.add(1, toBucket: LogLinearBuckets.bucket(of: value))
         self.min = Swift.min(self.min, value)
         self.max = Swift.max(self.max, value)
         self.count += 1
@@ -36,7 +36,7 @@ public struct Histogram: Equatable, Sendable {
         self.extend(toInclude: other.first)
         self.extend(toInclude: other.first + other.counts.count - 1)
         for (offset, count) in other.counts.enumerated() where count > 0 {
-            self.add(count, at: other.first + offset)
+            self.add(count, toBucket: other.first + offset)
         }
         self.min = Swift.min(self.min, other.min)
         self.max = Swift.max(self.max, other.max)
@@ -57,7 +57,7 @@ public struct Histogram: Equatable, Sendable {
         for (offset, count) in self.counts.enumerated() {
             seen += UInt64(count)
             if seen >= rank {
-                let middle = LogLinearBuckets.middle(of: self.first + offset)
+                let middle = LogLinearBuckets.midpoint(ofBucket: self.first + offset)
                 return Swift.min(Swift.max(middle, self.min), self.max)
             }
         }
@@ -66,7 +66,7 @@ public struct Histogram: Equatable, Sendable {
 
     // MARK: Buckets
 
-    private mutating func add(_ count: UInt32, at bucket: Int) {
+    private mutating func add(_ count: UInt32, toBucket bucket: Int) {
         self.extend(toInclude: bucket)
         let (total, overflow) = self.counts[bucket - self.first].addingReportingOverflow(count)
         self.counts[bucket - self.first] = overflow ? .max : total

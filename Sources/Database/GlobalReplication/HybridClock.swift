@@ -37,9 +37,9 @@ public struct HybridClock: Equatable, Sendable {
     private(set) public var last: UInt64 = 0
     /// The wall-clock reading when the last timestamp was issued.
     private var lastWall: UInt64 = 0
-    private let bug: Bug?
+    private let bug: InjectedBug?
 
-    public init(mode: Mode, region: RegionID, unskewedOrigin: UInt64? = nil, bug: Bug? = nil) {
+    public init(mode: Mode, region: RegionID, unskewedOrigin: UInt64? = nil, bug: InjectedBug? = nil) {
         self.mode = mode
         self.region = region
         self.unskewedOrigin = unskewedOrigin
@@ -59,7 +59,7 @@ public struct HybridClock: Equatable, Sendable {
     }
 
     /// Returns how far a timestamp issued at `instant` was ahead of the unskewed clock, if known.
-    public func lead(of timestamp: HybridTimestamp, at instant: Instant) -> Int64? {
+    public func clockSkew(of timestamp: HybridTimestamp, at instant: Instant) -> Int64? {
         guard instant >= self.unskewedSince else { return nil }
         return self.unskewedTime(at: instant).map { Int64(bitPattern: timestamp.time &- $0.nanoseconds) }
     }

@@ -26,12 +26,12 @@ public struct HybridTimestamp: Hashable, Comparable, Sendable {
     public static let encodedSize = 9
 
     public func encode(into writer: inout ByteWriter) {
-        writer.u64(self.time)
-        writer.u8(self.region.rank)
+        writer.writeU64(self.time)
+        writer.writeU8(self.region.rank)
     }
 
     public init(from reader: inout ByteReader) throws(DecodingError) {
-        self.time = try reader.u64()
-        self.region = RegionID(try reader.u8())
+        self.time = try reader.readU64()
+        self.region = RegionID(try reader.readU8())
     }
 }

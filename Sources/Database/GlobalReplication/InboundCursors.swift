@@ -15,7 +15,7 @@ public struct InboundCursors: Equatable, Sendable {
         /// The keys of the source partition.
         public var range: KeyRange
         public var ordinal: UInt64
-        /// After a merge, the key ranges in which one parent was ahead of ``ordinal``.
+        /// After a merge, the key ranges in which one parent was ahead of ``lastReceivedOrdinal``.
         public fileprivate(set) var ahead = KeyRangeProgress()
 
         public init(source: RegionID, epoch: UInt64, range: KeyRange = .whole, ordinal: UInt64) {
@@ -26,13 +26,13 @@ public struct InboundCursors: Equatable, Sendable {
         }
 
         /// Whether the change to `key` with this ordinal has been received.
-        public func includes(_ ordinal: UInt64, of key: [UInt8]) -> Bool {
+        public func hasReceived(ordinal: UInt64, key: [UInt8]) -> Bool {
             ordinal <= self.ordinal || ordinal <= self.ahead.progress(at: key)
         }
     }
 
     /// The position of an incoming batch relative to the cursor.
-    public enum Verdict: Equatable, Sendable {
+    public enum BatchOrder: Equatable, Sendable {
         /// The batch continues the stream or overlaps its end.
         case inOrder
         /// All its changes have been received before.
@@ -62,46 +62,46 @@ public struct InboundCursors: Equatable, Sendable {
             var levels = KeyRangeProgress()
             for parent in parents {
                 guard let own = parent.cursors[entry.source, entry.epoch] else { continue }
-                levels.raise(parent.range, to: own.ordinal)
-                levels.raise(to: own.ahead)
+                levels.advance(parent.range, to: own.ordinal)
+                levels.mergeMaximum(with: own.ahead)
             }
             var joined = entry
-            joined.ordinal = levels.lowest(in: shared)
+            joined.ordinal = levels.minimumProgress(in: shared)
             joined.ahead = levels.highest > joined.ordinal ? levels : KeyRangeProgress()
             self.entries.insert(joined, at: self.insertionIndex(for: entry))
         }
     }
 
     /// The index of a stream in ``entries``, through which callers read it without a copy.
-    public func position(source: RegionID, epoch: UInt64) -> Int? {
+    public func entryIndex(source: RegionID, epoch: UInt64) -> Int? {
         self.entries.indices.first {
             self.entries[$0].epoch == epoch && self.entries[$0].source == source
         }
     }
 
     public subscript(source: RegionID, epoch: UInt64) -> Entry? {
-        self.position(source: source, epoch: epoch).map { self.entries[$0] }
+        self.entryIndex(source: source, epoch: epoch).map { self.entries[$0] }
     }
 
-    public func ordinal(source: RegionID, epoch: UInt64) -> UInt64 {
-        self.position(source: source, epoch: epoch).map { self.entries[$0].ordinal } ?? 0
+    public func lastReceivedOrdinal(source: RegionID, epoch: UInt64) -> UInt64 {
+        self.entryIndex(source: source, epoch: epoch).map { self.entries[$0].ordinal } ?? 0
     }
 
     /// Classifies a batch that holds the changes `previous + 1 ... upTo`.
-    public func verdict(
+    public func classifyBatch(
         source: RegionID,
         epoch: UInt64,
         previous: UInt64,
         upTo: UInt64
-    ) -> Verdict {
-        let have = self.ordinal(source: source, epoch: epoch)
+    ) -> BatchOrder {
+        let have = self.lastReceivedOrdinal(source: source, epoch: epoch)
         if upTo <= have { return .duplicate }
         return previous <= have ? .inOrder : .gap(have: have)
     }
 
     /// Advances a stream's cursor, which never moves backward.
     public mutating func advance(to entry: Entry) {
-        if let index = self.position(source: entry.source, epoch: entry.epoch) {
+        if let index = self.entryIndex(source: entry.source, epoch: entry.epoch) {
             self.entries[index].ordinal = max(self.entries[index].ordinal, entry.ordinal)
             if self.entries[index].ahead.highest <= entry.ordinal {
                 self.entries[index].ahead = KeyRangeProgress()
@@ -125,23 +125,23 @@ public struct InboundCursors: Equatable, Sendable {
     }
 
     public func encode(into writer: inout ByteWriter) {
-        writer.varint(UInt64(self.entries.count))
+        writer.writeVarint(UInt64(self.entries.count))
         for entry in self.entries {
-            writer.u8(entry.source.rank)
-            writer.varint(entry.epoch)
+            writer.writeU8(entry.source.rank)
+            writer.writeVarint(entry.epoch)
             entry.range.encode(into: &writer)
-            writer.varint(entry.ordinal)
+            writer.writeVarint(entry.ordinal)
             entry.ahead.encode(into: &writer)
         }
     }
 
     public init(from reader: inout ByteReader) throws(DecodingError) {
-        for _ in 0..<(try reader.count()) {
+        for _ in 0..<(try reader.readCount()) {
             var entry = Entry(
-                source: RegionID(try reader.u8()),
-                epoch: try reader.varint(),
+                source: RegionID(try reader.readU8()),
+                epoch: try reader.readVarint(),
                 range: try KeyRange(from: &reader),
-                ordinal: try reader.varint()
+                ordinal: try reader.readVarint()
             )
             entry.ahead = try KeyRangeProgress(from: &reader)
             if let last = self.entries.last,

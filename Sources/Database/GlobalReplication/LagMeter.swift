@@ -46,9 +46,9 @@ public struct SlidingHistogram: Equatable, Sendable {
     }
 
     /// Returns the merged histogram of the last `seconds` (at most 60), including the current one.
-    public func window(seconds: Int, now: Instant) -> Histogram {
-        precondition((1...Self.slotCount).contains(seconds))
-        let oldest = Self.oldestSlot(now: now, slots: seconds)
+    public func mergedHistogram(lastSeconds: Int, now: Instant) -> Histogram {
+        precondition((1...Self.slotCount).contains(lastSeconds))
+        let oldest = Self.oldestSlot(now: now, slots: lastSeconds)
         let newest = now.nanoseconds / Self.slotLength
         var merged = Histogram()
         for slot in self.slots where slot.number >= oldest && slot.number <= newest {
@@ -92,6 +92,6 @@ public struct LagMeter: Equatable, Sendable {
 
     /// Summarizes the changes that arrived in the last `seconds`.
     public func summary(lastSeconds seconds: Int, now: Instant) -> LagSummary {
-        LagSummary(self.lags.window(seconds: seconds, now: now))
+        LagSummary(self.lags.mergedHistogram(lastSeconds: seconds, now: now))
     }
 }

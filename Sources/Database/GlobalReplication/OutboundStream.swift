@@ -21,7 +21,7 @@ public struct OutboundStream: Equatable, Sendable {
     }
 
     /// A batch that was sent and not acknowledged.
-    private struct Batch: Equatable, Sendable {
+    private struct InFlightBatch: Equatable, Sendable {
         var cursor: ReplicationCursor
         var bytes: Int
         var sentAt: Instant
@@ -38,14 +38,14 @@ public struct OutboundStream: Equatable, Sendable {
     /// The highest ordinal that the receiver has ever reported.
     private(set) public var received: UInt64 = 0
     /// An injected bug, set only by simulations.
-    public var bug: Bug?
+    public var bug: InjectedBug?
     /// ``Bug/replicatorSkips``: the next batch is to lose its changes.
     private var skipsNext = false
     /// Whether sending is paused; the stream keeps its state and still accepts acknowledgements.
     public var isPaused = false
     /// The release time of the next change, if the replication delay holds it back.
     private(set) public var heldUntil: Instant?
-    private var inFlight: [Batch] = []
+    private var inFlight: [InFlightBatch] = []
     private(set) public var inFlightBytes = 0
     /// The time at which the receiver's progress was last observed.
     private var progressedAt: Instant = .zero
@@ -95,33 +95,33 @@ public struct OutboundStream: Equatable, Sendable {
     }
 
     /// Records the receiver's progress, and returns whether entries are unread or a timeout is due.
-    public mutating func poll(now: Instant, lastCommitted: UInt64) -> Bool {
+    public mutating func pollForWork(now: Instant, lastCommitted: UInt64) -> Bool {
         self.resetTimerOnProgress(now: now)
         return self.read.index < lastCommitted || self.timeoutAt.map { $0 <= now } == true
     }
 
     /// Suspends sending until a delayed change's release time.
-    public mutating func hold(until instant: Instant) { self.heldUntil = instant }
+    public mutating func delaySending(until instant: Instant) { self.heldUntil = instant }
 
     /// Clears an expired hold and returns whether it did so.
-    public mutating func releaseHoldIfDue(now: Instant) -> Bool {
+    public mutating func resumeSendingIfDue(now: Instant) -> Bool {
         guard let heldUntil, heldUntil <= now else { return false }
         self.heldUntil = nil
         return true
     }
 
     /// Advances past a planned read that found no changes up to `index`.
-    public mutating func skip(upTo index: UInt64) {
+    public mutating func skipEntries(upTo index: UInt64) {
         precondition(index >= self.read.index)
         self.read.index = index
-        self.advanceIfIdle()
+        self.advanceAckCursorIfIdle()
     }
 
     /// Records a batch that ends at `cursor` as in flight.
     ///
     /// - Returns: false if the receiver already has it, as happens when a new leader starts from an
     ///   old cursor. The caller then does not send it.
-    public mutating func willSend(
+    public mutating func trackOutgoingBatch(
         upTo cursor: ReplicationCursor,
         bytes: Int,
         now: Instant
@@ -135,7 +135,7 @@ public struct OutboundStream: Equatable, Sendable {
         }
         self.resetTimerOnProgress(now: now)
         self.firstSentAt = self.firstSentAt ?? now
-        self.inFlight.append(Batch(cursor: cursor, bytes: bytes, sentAt: now))
+        self.inFlight.append(InFlightBatch(cursor: cursor, bytes: bytes, sentAt: now))
         self.inFlightBytes += bytes
         return true
     }
@@ -159,7 +159,7 @@ public struct OutboundStream: Equatable, Sendable {
         }
         self.inFlight.removeFirst(count)
         self.isCongested = !self.inFlight.isEmpty && ordinal > self.acknowledged.totals.changes
-        self.advanceIfIdle()
+        self.advanceAckCursorIfIdle()
         return count > 0
     }
 
@@ -173,7 +173,7 @@ public struct OutboundStream: Equatable, Sendable {
         // Every batch after a lost one reports the same gap. Ignore reports for batches sent before
         // the last rewind, which are being resent anyway.
         guard let firstSentAt, sentAt >= firstSentAt else { return true }
-        self.rewind()
+        self.rewindToAcknowledged()
         if have < self.acknowledged.totals.changes, self.bug != .cursorBeforeCommit {
             self.received = have
             return false
@@ -187,7 +187,7 @@ public struct OutboundStream: Equatable, Sendable {
     public mutating func handleLinkReset() {
         self.retransmitTimeout = self.limits.timeout
         if self.bug == .replicatorSkips, !self.inFlight.isEmpty { self.skipsNext = true }
-        self.rewind()
+        self.rewindToAcknowledged()
     }
 
     /// Handles a batch that arrived but found no leader to accept it.
@@ -200,7 +200,7 @@ public struct OutboundStream: Equatable, Sendable {
     }
 
     /// ``Bug/replicatorSkips``: whether the batch that is about to be sent loses its changes.
-    public mutating func takeSkip() -> Bool { exchange(&self.skipsNext, with: false) }
+    public mutating func consumeInjectedDrop() -> Bool { exchange(&self.skipsNext, with: false) }
 
     /// Rewinds and doubles the timeout if the retransmission deadline has passed.
     ///
@@ -209,7 +209,7 @@ public struct OutboundStream: Equatable, Sendable {
         self.resetTimerOnProgress(now: now)
         guard let at = self.timeoutAt, at <= now else { return false }
         self.retransmitTimeout = min(2 * self.retransmitTimeout, self.limits.timeoutMax)
-        self.rewind()
+        self.rewindToAcknowledged()
         return true
     }
 
@@ -226,10 +226,10 @@ public struct OutboundStream: Equatable, Sendable {
         self.acknowledged = cursor
         self.recorded = cursor
         self.received = cursor.totals.changes
-        self.rewind()
+        self.rewindToAcknowledged()
     }
 
-    private mutating func rewind() {
+    private mutating func rewindToAcknowledged() {
         self.inFlight.removeAll(keepingCapacity: true)
         self.inFlightBytes = 0
         self.heldUntil = nil
@@ -238,7 +238,7 @@ public struct OutboundStream: Equatable, Sendable {
     }
 
     /// Advances the acknowledged index over entries without changes when nothing is in flight.
-    private mutating func advanceIfIdle() {
+    private mutating func advanceAckCursorIfIdle() {
         guard self.inFlight.isEmpty, self.read.totals.changes <= self.acknowledged.totals.changes
         else { return }
         self.acknowledged.index = max(self.acknowledged.index, self.read.index)
@@ -285,7 +285,7 @@ public struct OutboundStream: Equatable, Sendable {
     ///
     /// Persisting a cursor appends a log entry itself. Progress over entries without changes is
     /// therefore persisted only when it lets many entries be truncated.
-    public func cursorToRecord(now: Instant, isUrgent: Bool = false) -> ReplicationCursor? {
+    public func cursorToPersist(now: Instant, isUrgent: Bool = false) -> ReplicationCursor? {
         guard self.acknowledged.index > self.recorded.index else { return nil }
         let passed = self.acknowledged.index - self.recorded.index
         if passed >= self.limits.recordEntries { return self.acknowledged }

@@ -22,13 +22,13 @@ public struct ChangeTotals: Hashable, Comparable, Sendable {
     }
 
     public func encode(into writer: inout ByteWriter) {
-        writer.varint(self.changes)
-        writer.varint(self.bytes)
+        writer.writeVarint(self.changes)
+        writer.writeVarint(self.bytes)
     }
 
     public init(from reader: inout ByteReader) throws(DecodingError) {
-        self.changes = try reader.varint()
-        self.bytes = try reader.varint()
+        self.changes = try reader.readVarint()
+        self.bytes = try reader.readVarint()
     }
 }
 
@@ -46,12 +46,12 @@ public struct ReplicationCursor: Hashable, Sendable {
     }
 
     public func encode(into writer: inout ByteWriter) {
-        writer.varint(self.index)
+        writer.writeVarint(self.index)
         self.totals.encode(into: &writer)
     }
 
     public init(from reader: inout ByteReader) throws(DecodingError) {
-        self.index = try reader.varint()
+        self.index = try reader.readVarint()
         self.totals = try ChangeTotals(from: &reader)
     }
 }
@@ -72,20 +72,20 @@ public struct OutboundCursor: Hashable, Sendable {
     }
 
     /// Returns the cursor for a region that left the table, which retains no log entries.
-    public static func removed(_ destination: RegionID) -> OutboundCursor {
+    public static func forRemovedRegion(_ destination: RegionID) -> OutboundCursor {
         OutboundCursor(to: destination, since: .zero, ReplicationCursor(index: .max))
     }
 
     public var isRemoved: Bool { self.cursor.index == .max }
 
     public func encode(into writer: inout ByteWriter) {
-        writer.u8(self.destination.rank)
+        writer.writeU8(self.destination.rank)
         self.joined.encode(into: &writer)
         self.cursor.encode(into: &writer)
     }
 
     public init(from reader: inout ByteReader) throws(DecodingError) {
-        self.destination = RegionID(try reader.u8())
+        self.destination = RegionID(try reader.readU8())
         self.joined = try HybridTimestamp(from: &reader)
         self.cursor = try ReplicationCursor(from: &reader)
     }

@@ -18,11 +18,11 @@ public struct TransactionTag: Hashable, Sendable {
 
     public func encode(into writer: inout ByteWriter) {
         self.id.encode(into: &writer)
-        writer.u8(self.writes)
+        writer.writeU8(self.writes)
     }
 
     public init(from reader: inout ByteReader) throws(DecodingError) {
         self.id = try TransactionID(from: &reader)
-        self.writes = try reader.u8()
+        self.writes = try reader.readU8()
     }
 }

@@ -39,7 +39,7 @@ public struct VersionVector: Hashable, Sendable {
     }
 
     /// The newest write of `region` in this version's past, itself included.
-    public func time(of region: RegionID) -> UInt64? {
+    public func lastWriteTime(of region: RegionID) -> UInt64? {
         if region == self.timestamp.region { return self.timestamp.time }
         for other in self.others where other.region == region { return other.time }
         return nil
@@ -47,7 +47,7 @@ public struct VersionVector: Hashable, Sendable {
 
     /// Whether the write with this timestamp is this version or precedes it causally.
     public func contains(_ timestamp: HybridTimestamp) -> Bool {
-        guard let time = self.time(of: timestamp.region) else { return false }
+        guard let time = self.lastWriteTime(of: timestamp.region) else { return false }
         return time >= timestamp.time
     }
 
@@ -63,14 +63,14 @@ public struct VersionVector: Hashable, Sendable {
 
     /// The vector of a write that replaces this version.
     @inlinable
-    public func replaced(by timestamp: HybridTimestamp) -> VersionVector {
+    public func successor(at timestamp: HybridTimestamp) -> VersionVector {
         // Fast path: an item that only one region writes has no other entries.
         let isAlone = self.others.isEmpty && self.timestamp.region == timestamp.region
-        return isAlone ? VersionVector(timestamp) : self.replacedAcrossRegions(by: timestamp)
+        return isAlone ? VersionVector(timestamp) : self.multiRegionSuccessor(at: timestamp)
     }
 
     @usableFromInline
-    func replacedAcrossRegions(by timestamp: HybridTimestamp) -> VersionVector {
+    func multiRegionSuccessor(at timestamp: HybridTimestamp) -> VersionVector {
         var others = self.others.filter { $0.region != timestamp.region }
         if self.timestamp.region != timestamp.region {
             let index = others.firstIndex { $0.region > self.timestamp.region } ?? others.endIndex
@@ -112,14 +112,14 @@ public struct VersionVector: Hashable, Sendable {
     }
 
     /// Encodes ``others``; callers may omit an empty list and signal that with a flag.
-    public func encodeOthers(into writer: inout ByteWriter) {
-        writer.u8(UInt8(self.others.count))
+    public func encodeOtherRegions(into writer: inout ByteWriter) {
+        writer.writeU8(UInt8(self.others.count))
         for other in self.others { other.encode(into: &writer) }
     }
 
-    /// Reads what ``encodeOthers(into:)`` wrote.
+    /// Reads what ``encodeOtherRegions(into:)`` wrote.
     public init(timestamp: HybridTimestamp, othersFrom reader: inout ByteReader) throws(DecodingError) {
-        let count = try reader.u8()
+        let count = try reader.readU8()
         var others: [HybridTimestamp] = []
         for _ in 0..<count { others.append(try HybridTimestamp(from: &reader)) }
         guard let vector = VersionVector(timestamp: timestamp, others: others) else {

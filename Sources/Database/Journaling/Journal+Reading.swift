@@ -7,15 +7,15 @@ extension Journal {
     /// Returns an entry's term, or nil if the log does not contain it.
     public func term(_ group: PartitionID, at index: LogIndex) -> Term? {
         guard let location = self.index.logs.slot(of: group) else { return nil }
-        return self.index.logs[location].runs.run(containing: index.value).map { Term($0.term) }
+        return self.index.logs[location].runs.findRun(containing: index.value).map { Term($0.term) }
     }
 
     /// Reads the entries in `from...through`, or returns nil if the first is missing.
     ///
     /// It returns at least one entry and stops once the payloads reach `bytesMax`.
-    public func entries(
-        _ group: PartitionID,
-        _ from: LogIndex,
+    public func readEntries(
+        of group: PartitionID,
+        from: LogIndex,
         through: LogIndex,
         bytesMax: Int
     ) throws(StoreError) -> [Entry]? {
@@ -24,9 +24,9 @@ extension Journal {
         var bytes = 0
         var next = from.value
         while next <= through.value, found.isEmpty || bytes < bytesMax,
-            var run = self.index.logs[location].runs.run(containing: next)
+            var run = self.index.logs[location].runs.findRun(containing: next)
         {
-            run.drop(from: through.value + 1)
+            run.dropEntries(from: through.value + 1)
             let entries = try self.readEntries(of: run, from: next, bytesMax: bytesMax - bytes)
             for entry in entries { bytes += entry.payload.count }
             found += entries
@@ -37,15 +37,15 @@ extension Journal {
 
     /// Reads at least one entry of a run, starting at index `first`.
     func readEntries(
-        of run: EntryRun,
+        of run: LogEntryRun,
         from first: UInt64,
         bytesMax: Int
     ) throws(StoreError) -> [Entry] {
         var entries: [Entry] = []
         var bytes = 0
         var left = run
-        left.drop(before: first)
-        let offsets = try self.offsets(of: left)
+        left.dropEntries(before: first)
+        let offsets = try self.readEntryOffsets(of: left)
         var position = 0
         while position < offsets.count, entries.isEmpty || bytes < bytesMax {
             // Coalesce nearby entries into one read.
@@ -78,19 +78,19 @@ extension Journal {
     /// The number of entry offsets to load at once.
     private static let offsetsMax = 1_024
 
-    private func offsets(of run: EntryRun) throws(StoreError) -> [UInt32] {
+    private func readEntryOffsets(of run: LogEntryRun) throws(StoreError) -> [UInt32] {
         let count = min(run.count, Self.offsetsMax)
         guard run.offsets.isEmpty else { return Array(run.offsets.prefix(count)) }
         let bytes = try self.files.read(run.segment, at: run.offsetsStart, count: 4 * count)
         guard bytes.count == 4 * count else { throw self.corruptionError(segment: run.segment, offset: run.offsetsStart) }
-        return bytes.withUnsafeBytes { raw in (0..<count).map { raw.u32(at: 4 * $0) } }
+        return bytes.withUnsafeBytes { raw in (0..<count).map { raw.loadUInt32(at: 4 * $0) } }
     }
 
     private func decodeEntry(
         _ window: [UInt8],
         from start: Int,
         at location: Int,
-        _ run: EntryRun,
+        _ run: LogEntryRun,
         _ index: UInt64
     ) throws(StoreError) -> Entry {
         if let entry = Entry(window, at: location - start, index, run.term) { return entry }

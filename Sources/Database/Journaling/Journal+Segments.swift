@@ -4,7 +4,7 @@ public import Raft
 
 /// Opens, seals, compacts and deletes segments.
 extension Journal {
-    func hasRoom(for bytes: Int) -> Bool {
+    func segmentHasRoom(for bytes: Int) -> Bool {
         guard self.isOpen, let newest = self.index.segments.newest else { return false }
         return newest.bytes + bytes <= self.capacity
     }
@@ -16,9 +16,9 @@ extension Journal {
     func openSegment(for bytes: Int, sync: Bool) throws(StoreError) {
         try self.sealNewestSegment()
         let number = (self.index.segments.newest?.number ?? 0) + 1
-        var metadata = RecordBuffer(reservingHeader: JournalBlock.headerBytes)
+        var metadata = JournalRecordBuffer(reservingHeader: JournalBlock.headerBytes)
         for log in self.index.logs.all where self.bug != .factsLeftBehind {
-            metadata.add(.metadata, log.id, log.metadata.encoded)
+            metadata.appendRecord(.metadata, log.id, log.metadata.encoded)
         }
         let head = SegmentHeader(number: number, owner: self.owner, firstTurn: self.turn + 1)
         let start = SegmentHeader.blocksStart
@@ -27,31 +27,31 @@ extension Journal {
         self.capacity = max(self.settings.segmentBytes, 4 * metadata.bytes.count)
         try self.files.create(number, bytes: max(self.capacity, needed))
         // Write both in one call, so that a valid first block implies a written header.
-        JournalBlock.seal(&metadata, segment: number, turn: self.turn + 1)
+        JournalBlock.writeHeader(into: &metadata, segment: number, turn: self.turn + 1)
         try self.files.write(head.encoded + metadata.bytes, to: number, at: 0)
         if sync { try self.files.sync(number) }
         let segment = JournalSegment(number, firstTurn: self.turn + 1, bytes: start)
-        self.index.segments.open(segment)
+        self.index.segments.appendSegment(segment)
         self.isOpen = true
-        self.didWrite(&metadata, to: segment)
+        self.indexWrittenBlock(&metadata, in: segment)
     }
 
     /// Appends the index of entry offsets to the newest segment and writes the seal that locates
     /// it.
     private func sealNewestSegment() throws(StoreError) {
         guard let segment = self.index.segments.newest, !segment.isSealed else { return }
-        var segmentIndex = RecordBuffer()
+        var segmentIndex = JournalRecordBuffer()
         var locations: [(log: Int, first: UInt64, at: Int)] = []
         for (position, log) in self.index.logs.all.enumerated() {
             for run in log.runs.runs where run.segment == segment.number && !run.offsets.isEmpty {
                 var writer = ByteWriter(reserving: 4 * run.count)
-                for position in run.offsets { writer.u32(position) }
+                for position in run.offsets { writer.writeU32(position) }
                 let at = segment.bytes + segmentIndex.byteCount + JournalRecord.headerBytes
                 locations.append((position, run.first, at))
-                segmentIndex.add(.offsets, log.id, index: run.first, term: run.term, writer.bytes)
+                segmentIndex.appendRecord(.offsets, log.id, index: run.first, term: run.term, writer.bytes)
             }
         }
-        let seal = SegmentSeal(
+        let seal = SegmentIndexLocator(
             indexRange: segment.bytes..<segment.bytes + segmentIndex.byteCount,
             lastTurn: segment.lastTurn,
             entries: UInt64(segment.entries),
@@ -61,7 +61,7 @@ extension Journal {
         try self.files.write(
             seal.encoded(for: segment.number),
             to: segment.number,
-            at: SegmentSeal.offset
+            at: SegmentIndexLocator.offset
         )
         for (log, first, at) in locations {
             self.index.logs[log].runs.didSeal(segment: segment.number, first: first, offsetsAt: at)
@@ -79,7 +79,7 @@ extension Journal {
     /// Truncates a group's log through `base` once the item store has flushed the current turn.
     ///
     /// Until then, crash recovery needs those entries.
-    public func compact(_ group: PartitionID, through base: LogPosition) {
+    public func scheduleTruncation(_ group: PartitionID, through base: LogPosition) {
         guard let position = self.index.logs.slot(of: group) else { return }
         if self.bug == .segmentDroppedUnflushed { return self.truncate(group, through: base) }
         // The pending turn may apply entries up to `base`, so wait for it too.
@@ -107,7 +107,7 @@ extension Journal {
     }
 
     /// Records that the item store has flushed `turn`, and runs the truncations that waited for it.
-    func itemsFlushed(through turn: UInt64) {
+    func itemStoreDidFlush(through turn: UInt64) {
         guard turn > self.flushedTurn else { return }
         self.flushedTurn = turn
         self.index.segments.mayHaveObsolete = true
@@ -138,11 +138,11 @@ extension Journal {
     }
 
     private func truncate(_ group: PartitionID, through base: LogPosition) {
-        self.pending.add(.base, group, index: base.index.value, term: base.term.value)
+        self.pending.appendRecord(.base, group, index: base.index.value, term: base.term.value)
     }
 
     private func removeObsoleteSegments() {
-        for number in self.index.segments.takeObsolete(flushed: self.flushedTurn) {
+        for number in self.index.segments.removeObsoleteSegments(flushed: self.flushedTurn) {
             self.files.remove(number)
             if self.compactingSegment == number { self.compactingSegment = nil }
         }
@@ -171,7 +171,7 @@ extension Journal {
         let number = emptiest.number
         self.compactingSegment = number
         self.compactionCursors = self.index.logs.all.compactMap { log in
-            log.runs.run(in: number, from: 0).map { (log.id, $0.first) }
+            log.runs.firstRun(inSegment: number, from: 0).map { (log.id, $0.first) }
         }
     }
 
@@ -183,7 +183,7 @@ extension Journal {
         while let next = self.compactionCursors.last, bytes < self.settings.movedBytesMax {
             // Skip entries that were truncated since compaction began.
             let run = self.index.logs.slot(of: next.group).flatMap {
-                self.index.logs[$0].runs.run(in: segment, from: next.index)
+                self.index.logs[$0].runs.firstRun(inSegment: segment, from: next.index)
             }
             guard let run else {
                 self.compactionCursors.removeLast()
@@ -198,7 +198,7 @@ extension Journal {
                 self.index.segments.markUnreadable(segment)
                 return self.compactionCursors.removeAll()
             }
-            self.pending.add(.moved, entries, of: next.group)
+            self.pending.appendEntries(.moved, entries, of: next.group)
             bytes += entries.reduce(0) { $0 + $1.size }
             self.compactionCursors[self.compactionCursors.count - 1].index = last.index.value + 1
         }

@@ -20,7 +20,7 @@ public final class Journal {
     /// A hash that identifies the node that owns the journal.
     let owner: UInt64
     @exclusivity(unchecked) var index: JournalIndex
-    @exclusivity(unchecked) var pending = RecordBuffer(reservingHeader: JournalBlock.headerBytes)
+    @exclusivity(unchecked) var pending = JournalRecordBuffer(reservingHeader: JournalBlock.headerBytes)
     /// The last turn that was written.
     @exclusivity(unchecked) public private(set) var turn: UInt64
     /// The last turn that the item store has fully flushed.
@@ -34,7 +34,7 @@ public final class Journal {
     /// For each group, the next index to copy out of the segment being compacted.
     @exclusivity(unchecked) var compactionCursors: [(group: PartitionID, index: UInt64)] = []
     /// An injected bug, set only by simulations.
-    @exclusivity(unchecked) public var bug: Bug?
+    @exclusivity(unchecked) public var bug: InjectedBug?
 
     init(
         _ files: any SegmentFiles,
@@ -53,7 +53,7 @@ public final class Journal {
     }
 
     /// Returns a group's committed metadata, or nil for an unknown group.
-    public func metadata(of group: PartitionID) -> GroupMetadata? {
+    public func metadata(of group: PartitionID) -> RaftGroupMetadata? {
         guard let slot = self.index.logs.slot(of: group) else { return nil }
         // Avoid the subscript: unoptimized Swift 6.3 reads a value this large after `_read` has
         // freed it, which yields a garbage term.
@@ -73,41 +73,41 @@ public final class Journal {
     /// Appends entries to a group's log, replacing any existing entries from the first index
     /// onward.
     public func append(_ entries: [Entry], to group: PartitionID) {
-        self.pending.add(.entry, entries, of: group)
+        self.pending.appendEntries(.entry, entries, of: group)
     }
 
-    public func setVote(_ term: Term, _ candidate: ReplicaID?, of group: PartitionID) {
+    public func setVote(term: Term, candidate: ReplicaID?, of group: PartitionID) {
         var writer = ByteWriter()
-        if let candidate { writer.replica(candidate) }
-        self.pending.add(.vote, group, term: term.value, writer.bytes)
+        if let candidate { writer.writeReplicaID(candidate) }
+        self.pending.appendRecord(.vote, group, term: term.value, writer.bytes)
     }
 
     public func setMembers(_ members: Configuration, at index: LogIndex, of group: PartitionID) {
         var writer = ByteWriter()
         if !members.voters.isEmpty { members.encode(into: &writer) }
-        self.pending.add(.members, group, index: index.value, writer.bytes)
+        self.pending.appendRecord(.members, group, index: index.value, writer.bytes)
     }
 
     /// Records that, with this turn, the item store reflects a group's log through `index`.
-    public func setApplied(through index: LogIndex, of group: PartitionID) {
-        self.pending.add(.applied, group, index: index.value)
+    public func setAppliedIndex(_ index: LogIndex, of group: PartitionID) {
+        self.pending.appendRecord(.applied, group, index: index.value)
     }
 
     /// Discards a group's log and restarts it after `base`, keeping the term and vote.
     public func resetLog(_ group: PartitionID, after base: LogPosition = .zero) {
         self.cancelTruncations(group)
-        self.pending.add(.restarted, group, index: base.index.value, term: base.term.value)
+        self.pending.appendRecord(.restarted, group, index: base.index.value, term: base.term.value)
     }
 
     /// Records the start or end of a snapshot install.
-    public func setInstalling(_ isInstalling: Bool, _ group: PartitionID) {
-        self.pending.add(.installing, detail: isInstalling ? 1 : 0, group)
+    public func setInstallingSnapshot(_ isInstalling: Bool, for group: PartitionID) {
+        self.pending.appendRecord(.installing, detail: isInstalling ? 1 : 0, group)
     }
 
     /// Deletes a group's log and metadata.
     public func removeGroup(_ group: PartitionID) {
         self.cancelTruncations(group)
-        self.pending.add(.removed, group)
+        self.pending.appendRecord(.removed, group)
     }
 
     /// Cancels the pending truncations of a discarded log, which must not apply to its replacement.
@@ -126,23 +126,23 @@ public final class Journal {
     public func commit(sync: Bool) throws(StoreError) {
         guard !self.pending.isEmpty else { return }
         let bytes = JournalBlock.headerBytes + self.pending.byteCount
-        if !self.hasRoom(for: bytes) { try self.openSegment(for: bytes, sync: sync) }
+        if !self.segmentHasRoom(for: bytes) { try self.openSegment(for: bytes, sync: sync) }
         guard let segment = self.index.segments.newest else {
             preconditionFailure("no segment is open")
         }
-        JournalBlock.seal(&self.pending, segment: segment.number, turn: self.turn + 1)
+        JournalBlock.writeHeader(into: &self.pending, segment: segment.number, turn: self.turn + 1)
         try self.files.write(self.pending.bytes, to: segment.number, at: segment.bytes)
         if sync, self.bug != .newSegmentUnsynced || segment.bytes > self.settings.segmentBytes / 2 {
             try self.files.sync(segment.number)
         }
-        self.didWrite(&self.pending, to: segment)
+        self.indexWrittenBlock(&self.pending, in: segment)
         self.pending.clear()
     }
 
     /// Advances the turn and indexes a written block, which makes its records readable.
-    func didWrite(_ block: inout RecordBuffer, to segment: JournalSegment) {
+    func indexWrittenBlock(_ block: inout JournalRecordBuffer, in segment: JournalSegment) {
         self.turn += 1
-        self.index.segments.didWrite(block.bytes.count, turn: self.turn)
+        self.index.segments.recordBytesWritten(block.bytes.count, turn: self.turn)
         block.bytes.withUnsafeBytes { bytes in
             self.index.applyRecords(
                 bytes,
@@ -156,18 +156,18 @@ public final class Journal {
 
 /// Logs direct writes to the item store, which have no Raft entry and are replayed verbatim.
 extension Journal {
-    public func put(_ space: StoreSpace, _ key: [UInt8], _ value: [UInt8]) {
-        self.addStoreRecord(.put, space, key, value)
+    public func logStorePut(_ space: StoreKeyspace, key: [UInt8], value: [UInt8]) {
+        self.addStoreRecord(.put, space: space, key: key, value: value)
     }
 
-    public func deleteRange(_ space: StoreSpace, from: [UInt8], to: [UInt8]) {
-        self.addStoreRecord(.deleteRange, space, from, to)
+    public func logStoreDeleteRange(_ space: StoreKeyspace, from: [UInt8], to: [UInt8]) {
+        self.addStoreRecord(.deleteRange, space: space, key: from, value: to)
     }
 
-    private func addStoreRecord(_ kind: JournalRecordKind, _ space: StoreSpace, _ key: [UInt8], _ value: [UInt8]) {
+    private func addStoreRecord(_ kind: JournalRecordKind, space: StoreKeyspace, key: [UInt8], value: [UInt8]) {
         var writer = ByteWriter(reserving: key.count + value.count + 4)
-        writer.block(key)
-        writer.raw(value)
-        self.pending.add(kind, detail: space.rawValue, PartitionID(0), writer.bytes)
+        writer.writeSizedBytes(key)
+        writer.writeRawBytes(value)
+        self.pending.appendRecord(kind, detail: space.rawValue, PartitionID(0), writer.bytes)
     }
 }

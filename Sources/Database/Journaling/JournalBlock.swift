@@ -19,10 +19,10 @@ struct JournalBlock {
     /// Reads the block at an offset, or returns nil if it is truncated or fails its checksum.
     init?(_ bytes: UnsafeRawBufferPointer, at start: Int) {
         guard start >= 0, start + Self.headerBytes <= bytes.count else { return nil }
-        self.segment = bytes.u64(at: start + 8)
-        self.turn = bytes.u64(at: start + 16)
+        self.segment = bytes.loadUInt64(at: start + 8)
+        self.turn = bytes.loadUInt64(at: start + 16)
         let begin = start + Self.headerBytes
-        let end = begin + Int(bytes.u32(at: start + 24))
+        let end = begin + Int(bytes.loadUInt32(at: start + 24))
         guard end <= bytes.count else { return nil }
         self.records = begin..<end
         var sum: UInt64 = 0
@@ -32,18 +32,18 @@ struct JournalBlock {
             guard let record = JournalRecord(bytes, at: offset), record.payload.upperBound <= end,
                 record.hasValidChecksum(bytes)
             else { return nil }
-            sum = RecordBuffer.combineChecksums(sum, record.checksum)
+            sum = JournalRecordBuffer.combineChecksums(sum, record.checksum)
             count += 1
             offset = record.payload.upperBound
         }
         let head = UnsafeRawBufferPointer(rebasing: bytes[start + 8..<begin])
-        guard count == bytes.u32(at: start + 28),
-            XXHash64.hash(head, seed: sum) == bytes.u64(at: start)
+        guard count == bytes.loadUInt32(at: start + 28),
+            XXHash64.hash(head, seed: sum) == bytes.loadUInt64(at: start)
         else { return nil }
     }
 
     /// Fills in the block header that is reserved at the front of `records`.
-    static func seal(_ records: inout RecordBuffer, segment: UInt64, turn: UInt64) {
+    static func writeHeader(into records: inout JournalRecordBuffer, segment: UInt64, turn: UInt64) {
         let length = UInt32(records.byteCount)
         let count = records.count
         let sum = records.sum

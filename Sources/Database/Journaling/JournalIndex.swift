@@ -5,7 +5,7 @@ import Raft
 ///
 /// Commits and recovery update it through the same function, so both produce the same state.
 struct JournalIndex {
-    var logs = GroupLogs()
+    var logs = RaftGroupLogs()
     var segments = SegmentTable()
 
     /// Applies the records of a block or segment index; `bytes` begins at offset `start` of the
@@ -37,12 +37,12 @@ struct JournalIndex {
         case .removed: return self.removeGroup(record.group)
         default: break
         }
-        let slot = self.logs.add(record.group)
+        let slot = self.logs.findOrAddSlot(for: record.group)
         switch record.kind {
         case .entry: self.appendEntry(record, slot, in: segment, at: offset)
         case .moved:
             guard self.logs[slot].contains(record.index) else { return }
-            let run = EntryRun(
+            let run = LogEntryRun(
                 segment: segment,
                 first: record.index,
                 count: 1,
@@ -50,9 +50,9 @@ struct JournalIndex {
                 weight: record.byteCount,
                 offsets: [UInt32(offset)]
             )
-            self.logs[slot].runs.replace(by: run, &self.segments)
+            self.logs[slot].runs.replaceOverlapping(with: run, segments: &self.segments)
         case .offsets:
-            let run = EntryRun(
+            let run = LogEntryRun(
                 segment: segment,
                 first: record.index,
                 count: record.payload.count / 4,
@@ -61,17 +61,17 @@ struct JournalIndex {
                 offsets: [],
                 offsetsStart: offset + JournalRecord.headerBytes
             )
-            self.logs[slot].runs.replace(by: run, &self.segments)
+            self.logs[slot].runs.replaceOverlapping(with: run, segments: &self.segments)
         case .base:
             guard self.logs[slot].contains(record.index) else { return }
             self.logs[slot].metadata.base = record.position
-            self.logs[slot].runs.drop(before: record.index + 1, &self.segments)
+            self.logs[slot].runs.dropEntries(before: record.index + 1, &self.segments)
         case .restarted:
-            self.logs[slot].runs.drop(from: 0, &self.segments)
+            self.logs[slot].runs.dropEntries(from: 0, &self.segments)
             self.logs[slot].metadata.reset(at: record.position)
             self.logs[slot].pendingTruncation = nil
             self.logs[slot].nextTruncation = nil
-        case .metadata: self.replaceMetadata(unwrapValidated(try? GroupMetadata(decoding: record.payloadBytes(in: bytes))), slot: slot)
+        case .metadata: self.replaceMetadata(unwrapValidated(try? RaftGroupMetadata(decoding: record.payloadBytes(in: bytes))), slot: slot)
         default: self.logs[slot].metadata.apply(record, bytes)
         }
     }
@@ -83,7 +83,7 @@ struct JournalIndex {
         at offset: Int
     ) {
         if record.index <= self.logs[slot].metadata.last.index.value {
-            self.logs[slot].runs.drop(from: record.index, &self.segments)
+            self.logs[slot].runs.dropEntries(from: record.index, &self.segments)
         }
         self.logs[slot].runs.append(
             record.index,
@@ -99,15 +99,15 @@ struct JournalIndex {
     /// Installs the metadata from a segment's first block.
     ///
     /// It drops entries that earlier segments' indexes list but that have since been truncated.
-    private mutating func replaceMetadata(_ metadata: GroupMetadata, slot: Int) {
+    private mutating func replaceMetadata(_ metadata: RaftGroupMetadata, slot: Int) {
         self.logs[slot].metadata = metadata
-        self.logs[slot].runs.drop(before: metadata.base.index.value + 1, &self.segments)
-        self.logs[slot].runs.drop(from: metadata.last.index.value + 1, &self.segments)
+        self.logs[slot].runs.dropEntries(before: metadata.base.index.value + 1, &self.segments)
+        self.logs[slot].runs.dropEntries(from: metadata.last.index.value + 1, &self.segments)
     }
 
     mutating func removeGroup(_ group: PartitionID) {
         guard let slot = self.logs.slot(of: group) else { return }
-        self.logs[slot].runs.drop(from: 0, &self.segments)
+        self.logs[slot].runs.dropEntries(from: 0, &self.segments)
         self.logs.remove(group)
     }
 }
@@ -120,11 +120,11 @@ extension JournalRecord {
     }
 }
 
-extension GroupMetadata {
+extension RaftGroupMetadata {
     /// Resets the log to start after `base`, keeping only the term and vote.
     fileprivate mutating func reset(at base: LogPosition) {
         let (term, votedFor) = (self.term, self.votedFor)
-        self = GroupMetadata()
+        self = RaftGroupMetadata()
         self.term = term
         self.votedFor = votedFor
         self.base = base
@@ -136,7 +136,7 @@ extension GroupMetadata {
         case .vote:
             var reader = ByteReader(record.payloadBytes(in: bytes))
             self.term = Term(record.term)
-            self.votedFor = record.payload.isEmpty ? nil : unwrapValidated(try? reader.replica())
+            self.votedFor = record.payload.isEmpty ? nil : unwrapValidated(try? reader.readReplicaID())
         case .members:
             var reader = ByteReader(record.payloadBytes(in: bytes))
             self.membersIndex = LogIndex(record.index)

@@ -18,29 +18,29 @@ extension JournalRecord {
         var offset = records.lowerBound
         while offset < records.upperBound {
             guard let record = JournalRecord(bytes, at: offset), record.index <= self.numberMax,
-                (record.kind == .offsets) == asSegmentIndex, record.isReadable(bytes)
+                (record.kind == .offsets) == asSegmentIndex, record.hasValidPayload(in: bytes)
             else { return false }
             offset = record.payload.upperBound
         }
         return true
     }
 
-    private func isReadable(_ bytes: UnsafeRawBufferPointer) -> Bool {
+    private func hasValidPayload(in bytes: UnsafeRawBufferPointer) -> Bool {
         switch self.kind {
         case .entry, .moved, .base, .applied, .restarted, .installing, .removed: return true
         case .offsets: return self.payload.count >= 4
         case .vote:
             var reader = ByteReader(self.payloadBytes(in: bytes))
-            return self.payload.isEmpty || (try? reader.replica()) != nil
+            return self.payload.isEmpty || (try? reader.readReplicaID()) != nil
         case .members:
             var reader = ByteReader(self.payloadBytes(in: bytes))
             return self.payload.isEmpty || (try? Configuration(decoding: &reader)) != nil
         case .metadata:
-            guard let metadata = try? GroupMetadata(decoding: self.payloadBytes(in: bytes)) else { return false }
+            guard let metadata = try? RaftGroupMetadata(decoding: self.payloadBytes(in: bytes)) else { return false }
             return max(metadata.base.index, metadata.last.index).value <= Self.numberMax
         case .put, .deleteRange:
             var reader = ByteReader(self.payloadBytes(in: bytes))
-            return StoreSpace(rawValue: self.detail) != nil && (try? reader.block()) != nil
+            return StoreKeyspace(rawValue: self.detail) != nil && (try? reader.readSizedBytes()) != nil
         }
     }
 }

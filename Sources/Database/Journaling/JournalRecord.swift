@@ -22,7 +22,7 @@ enum JournalRecordKind: UInt8 {
     case installing = 8
     /// Deletes the group.
     case removed = 9
-    /// A full copy of the group's ``GroupMetadata``.
+    /// A full copy of the group's ``RaftGroupMetadata``.
     case metadata = 10
     /// Direct writes to the item store, without a Raft entry.
     case put = 11
@@ -53,28 +53,28 @@ struct JournalRecord {
     init?(_ bytes: UnsafeRawBufferPointer, at start: Int) {
         guard start + Self.headerBytes <= bytes.count else { return nil }
         let begin = start + Self.headerBytes
-        let end = begin + Int(bytes.u32(at: start + 4))
+        let end = begin + Int(bytes.loadUInt32(at: start + 4))
         guard end <= bytes.count, let kind = JournalRecordKind(rawValue: bytes[start + 32]) else {
             return nil
         }
-        self.checksum = bytes.u32(at: start)
+        self.checksum = bytes.loadUInt32(at: start)
         self.kind = kind
         self.detail = bytes[start + 33]
-        self.group = PartitionID(bytes.u64(at: start + 8))
-        self.index = bytes.u64(at: start + 16)
-        self.term = bytes.u64(at: start + 24)
+        self.group = PartitionID(bytes.loadUInt64(at: start + 8))
+        self.index = bytes.loadUInt64(at: start + 16)
+        self.term = bytes.loadUInt64(at: start + 24)
         self.payload = begin..<end
     }
 
     /// Returns the total length of the record at an offset, or nil if its header is truncated.
     static func length(_ bytes: UnsafeRawBufferPointer, at start: Int) -> Int? {
         guard start + self.headerBytes <= bytes.count else { return nil }
-        return self.headerBytes + Int(bytes.u32(at: start + 4))
+        return self.headerBytes + Int(bytes.loadUInt32(at: start + 4))
     }
 
     func hasValidChecksum(_ bytes: UnsafeRawBufferPointer) -> Bool {
         let start = self.payload.lowerBound - Self.headerBytes
-        return Self.checksum(bytes, start, self.payload.upperBound) == self.checksum
+        return Self.checksum(of: bytes, from: start, to: self.payload.upperBound) == self.checksum
     }
 
     func payloadBytes(in buffer: UnsafeRawBufferPointer) -> [UInt8] {
@@ -83,9 +83,9 @@ struct JournalRecord {
 
     /// Computes the checksum of a record's bytes after the checksum field.
     fileprivate static func checksum(
-        _ bytes: UnsafeRawBufferPointer,
-        _ start: Int,
-        _ end: Int
+        of bytes: UnsafeRawBufferPointer,
+        from start: Int,
+        to end: Int
     ) -> UInt32 {
         let summed = UnsafeRawBufferPointer(rebasing: bytes[start + 4..<end])
         return UInt32(truncatingIfNeeded: XXHash64.hash(summed))
@@ -93,7 +93,7 @@ struct JournalRecord {
 }
 
 /// Accumulates records in their on-disk encoding.
-struct RecordBuffer {
+struct JournalRecordBuffer {
     private static let blankHeader = [UInt8](repeating: 0, count: JournalRecord.headerBytes)
     /// The capacity above which ``clear()`` frees the buffer.
     private static let retainedBytesMax = 4 << 20
@@ -115,7 +115,7 @@ struct RecordBuffer {
     /// The size of the records, excluding the reserved header.
     var byteCount: Int { self.bytes.count - self.start }
 
-    mutating func add(
+    mutating func appendRecord(
         _ kind: JournalRecordKind,
         detail: UInt8 = 0,
         _ group: PartitionID,
@@ -127,27 +127,27 @@ struct RecordBuffer {
         self.bytes.append(contentsOf: Self.blankHeader)
         if !payload.isEmpty { self.bytes.append(contentsOf: payload) }
         let checksum = self.bytes.withUnsafeMutableBytes { raw in
-            func store<Value: FixedWidthInteger>(_ value: Value, _ offset: Int) {
+            func storeInteger<Value: FixedWidthInteger>(_ value: Value, _ offset: Int) {
                 raw.storeBytes(of: value.littleEndian, toByteOffset: start + offset, as: Value.self)
             }
-            store(UInt32(payload.count), 4)
-            store(group.number, 8)
-            store(index, 16)
-            store(term, 24)
+            storeInteger(UInt32(payload.count), 4)
+            storeInteger(group.number, 8)
+            storeInteger(index, 16)
+            storeInteger(term, 24)
             raw[start + 32] = kind.rawValue
             raw[start + 33] = detail
-            let checksum = JournalRecord.checksum(UnsafeRawBufferPointer(raw), start, raw.count)
-            store(checksum, 0)
+            let checksum = JournalRecord.checksum(of: UnsafeRawBufferPointer(raw), from: start, to: raw.count)
+            storeInteger(checksum, 0)
             return checksum
         }
         self.sum = Self.combineChecksums(self.sum, checksum)
         self.count += 1
     }
 
-    mutating func add(_ kind: JournalRecordKind, _ entries: [Entry], of group: PartitionID) {
+    mutating func appendEntries(_ kind: JournalRecordKind, _ entries: [Entry], of group: PartitionID) {
         for entry in entries {
             let (index, term) = (entry.index.value, entry.term.value)
-            self.add(
+            self.appendRecord(
                 kind,
                 detail: entry.kind.rawValue,
                 group,
@@ -181,11 +181,11 @@ struct RecordBuffer {
 }
 
 extension UnsafeRawBufferPointer {
-    func u32(at offset: Int) -> UInt32 {
+    func loadUInt32(at offset: Int) -> UInt32 {
         UInt32(littleEndian: self.loadUnaligned(fromByteOffset: offset, as: UInt32.self))
     }
 
-    func u64(at offset: Int) -> UInt64 {
+    func loadUInt64(at offset: Int) -> UInt64 {
         UInt64(littleEndian: self.loadUnaligned(fromByteOffset: offset, as: UInt64.self))
     }
 }

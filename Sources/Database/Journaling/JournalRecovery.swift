@@ -12,7 +12,7 @@ struct JournalRecovery {
     private struct DiscoveredSegment {
         var number: UInt64
         var firstTurn: UInt64
-        var seal: SegmentSeal?
+        var seal: SegmentIndexLocator?
         /// The last turn, from the seal or, if a power failure lost that, from the next segment's
         /// header.
         var lastTurn: UInt64?
@@ -28,10 +28,10 @@ struct JournalRecovery {
     init(_ files: any SegmentFiles, _ items: any ItemStore) throws(StoreError) {
         self.files = files
         self.items = items
-        self.flushedTurn = try items.flushedTurn()
+        self.flushedTurn = try items.lastFlushedCommit()
     }
 
-    mutating func run(owner: UInt64) throws(StoreError) {
+    mutating func recover(owner: UInt64) throws(StoreError) {
         let found = try self.discoverSegments(owner: owner)
         let isNeeded = found.firstIndex { $0.lastTurn.map { $0 > self.flushedTurn } ?? true }
         let firstRead = min(isNeeded ?? .max, found.count - 1)
@@ -49,10 +49,10 @@ struct JournalRecovery {
                 isNewest: position == found.count - 1
             )
         }
-        try self.checkCompleteness()
+        try self.checkNoEntriesMissing()
     }
 
-    private func checkCompleteness() throws(StoreError) {
+    private func checkNoEntriesMissing() throws(StoreError) {
         guard self.flushedTurn <= self.turn else {
             throw .corrupt(
                 "the log ends at commit \(self.turn), but the items are at commit "
@@ -78,7 +78,7 @@ struct JournalRecovery {
             let bytes = try self.files.read(number, at: 0, count: SegmentHeader.blocksStart)
             // Check the format first, or blocks in an unknown format would look like a torn tail.
             if SegmentHeader.hasUnknownFormat(bytes) { throw .newerFormat("segment \(number) of the log") }
-            if number == numbers.last, try !self.hasBlock(number) {
+            if number == numbers.last, try !self.segmentHasBlocks(number) {
                 // The process crashed while creating the segment.
                 self.files.remove(number)
                 continue
@@ -92,7 +92,7 @@ struct JournalRecovery {
             if let last = found.last, last.seal == nil, last.number + 1 == number {
                 found[found.count - 1].lastTurn = head.firstTurn - 1
             }
-            let seal = SegmentSeal(bytes, of: number)
+            let seal = SegmentIndexLocator(bytes, of: number)
             found.append(
                 DiscoveredSegment(
                     number: number,
@@ -106,7 +106,7 @@ struct JournalRecovery {
     }
 
     /// Whether a segment holds any turn.
-    private func hasBlock(_ number: UInt64) throws(StoreError) -> Bool {
+    private func segmentHasBlocks(_ number: UInt64) throws(StoreError) -> Bool {
         let bytes = try self.files.read(number, at: 0, count: .max)
         let first = bytes.withUnsafeBytes { JournalBlock($0, at: SegmentHeader.blocksStart) }
         return first?.segment == number || Self.hasBlock(bytes, afterOffset: 0, of: number, afterTurn: 0)
@@ -115,11 +115,11 @@ struct JournalRecovery {
     // MARK: One segment
 
     /// Replays a block's direct writes to the item store.
-    private func redo(_ bytes: [UInt8], _ records: Range<Int>) {
+    private func replayStoreWrites(_ bytes: [UInt8], in records: Range<Int>) {
         bytes.withUnsafeBytes { raw in
             var offset = records.lowerBound
             while offset < records.upperBound, let record = JournalRecord(raw, at: offset) {
-                self.items.redo(record, raw)
+                self.items.replayJournalRecord(record, from: raw)
                 offset = record.payload.upperBound
             }
         }
@@ -137,7 +137,7 @@ struct JournalRecovery {
             bytes.withUnsafeBytes({ JournalRecord.areWellFormed($0, in: 0..<$0.count, asSegmentIndex: true) })
         else { return false }
         self.turn = seal.lastTurn
-        self.index.segments.open(
+        self.index.segments.appendSegment(
             JournalSegment(segment.number, firstTurn: segment.firstTurn, bytes: start)
         )
         bytes.withUnsafeBytes {
@@ -157,7 +157,7 @@ struct JournalRecovery {
     ) throws(StoreError) {
         let bytes = try self.files.read(segment.number, at: 0, count: .max)
         var end = SegmentHeader.blocksStart
-        self.index.segments.open(
+        self.index.segments.appendSegment(
             JournalSegment(segment.number, firstTurn: segment.firstTurn, bytes: end)
         )
         while let block = self.nextBlock(bytes, at: end, of: segment.number) {
@@ -169,11 +169,11 @@ struct JournalRecovery {
                 self.index.applyRecords(raw, block.records, in: segment.number, at: 0)
             }
             self.turn = block.turn
-            self.index.segments.didWrite(length, turn: block.turn)
-            if block.turn > self.flushedTurn { self.redo(bytes, block.records) }
+            self.index.segments.recordBytesWritten(length, turn: block.turn)
+            if block.turn > self.flushedTurn { self.replayStoreWrites(bytes, in: block.records) }
             end = block.records.upperBound
         }
-        try self.checkTail(bytes, end, segment, isNewest: isNewest)
+        try self.validateSegmentTail(bytes, end: end, segment: segment, isNewest: isNewest)
         // The process may have crashed before syncing. Sync now, before relying on this data.
         try self.files.sync(segment.number)
     }
@@ -198,10 +198,10 @@ struct JournalRecovery {
     }
 
     /// Accepts a torn tail, but throws for corruption that acknowledged turns follow.
-    private func checkTail(
+    private func validateSegmentTail(
         _ bytes: [UInt8],
-        _ end: Int,
-        _ segment: DiscoveredSegment,
+        end: Int,
+        segment: DiscoveredSegment,
         isNewest: Bool
     ) throws(StoreError) {
         if let seal = segment.seal {
@@ -228,7 +228,7 @@ struct JournalRecovery {
         bytes.withUnsafeBytes { raw in
             var offset = start + 1
             while offset + JournalBlock.headerBytes <= raw.count {
-                if raw.u64(at: offset + 8) == segment, let block = JournalBlock(raw, at: offset),
+                if raw.loadUInt64(at: offset + 8) == segment, let block = JournalBlock(raw, at: offset),
                     block.turn > turn
                 {
                     return true
@@ -241,11 +241,11 @@ struct JournalRecovery {
 }
 
 extension ItemStore {
-    fileprivate func redo(_ record: JournalRecord, _ bytes: UnsafeRawBufferPointer) {
+    fileprivate func replayJournalRecord(_ record: JournalRecord, from bytes: UnsafeRawBufferPointer) {
         guard record.kind == .put || record.kind == .deleteRange else { return }
         var reader = ByteReader(record.payloadBytes(in: bytes))
-        guard let space = StoreSpace(rawValue: record.detail), let key = try? reader.block(),
-            let value = try? reader.raw(reader.remaining)
+        guard let space = StoreKeyspace(rawValue: record.detail), let key = try? reader.readSizedBytes(),
+            let value = try? reader.readRawBytes(reader.remaining)
         else { preconditionFailure("the journal holds what it never wrote") }
         if record.kind == .put {
             self.put(space, key, value)

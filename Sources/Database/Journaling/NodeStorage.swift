@@ -36,11 +36,11 @@ public final class NodeStorage {
         _ items: any ItemStore,
         owner: String,
         _ settings: JournalSettings = JournalSettings(),
-        bug: Bug? = nil
+        bug: InjectedBug? = nil
     ) throws(StoreError) {
         let owner = XXHash64.hash(Array(owner.utf8))
         var recovery = try JournalRecovery(files, items)
-        try recovery.run(owner: owner)
+        try recovery.recover(owner: owner)
         self.items = items
         self.journal = Journal(
             files,
@@ -51,8 +51,8 @@ public final class NodeStorage {
             flushedTurn: recovery.flushedTurn
         )
         self.journal.bug = bug
-        self.unflushedBytes = recovery.index.segments.bytes(after: recovery.flushedTurn)
-        try self.commitReplayed()
+        self.unflushedBytes = recovery.index.segments.segmentBytes(afterTurn: recovery.flushedTurn)
+        try self.commitReplayedWrites()
     }
 
     /// Returns storage that lasts only as long as the process.
@@ -86,24 +86,24 @@ public final class NodeStorage {
     ///
     /// Errors are ignored: the turn is already durable, and they resurface when the data is needed.
     private func runMaintenance() {
-        if self.uncheckedBytes >= self.journal.settings.flushCheckBytes { try? self.checkFlushed() }
+        if self.uncheckedBytes >= self.journal.settings.flushCheckBytes { try? self.pollItemStoreFlush() }
         self.journal.collectGarbage(compactsSparse: self.recentBytes < self.compactionBudget)
         self.journal.compactStep()
     }
 
     /// Commits replayed writes to the item store only, because the journal already has them.
-    public func commitReplayed() throws(StoreError) {
+    public func commitReplayedWrites() throws(StoreError) {
         guard self.items.pendingBytes > 0 else { return }
         try self.items.commit(turn: self.journal.flushedTurn)
     }
 
     /// Reports the item store's flushed turn to the journal, and starts a flush if too much is
     /// unflushed.
-    func checkFlushed() throws(StoreError) {
+    func pollItemStoreFlush() throws(StoreError) {
         self.uncheckedBytes = 0
-        let turn = try self.items.flushedTurn()
+        let turn = try self.items.lastFlushedCommit()
         if turn > self.journal.flushedTurn {
-            self.journal.itemsFlushed(through: turn)
+            self.journal.itemStoreDidFlush(through: turn)
             self.unflushedBytes = 0
             self.isFlushing = false
         }
@@ -121,8 +121,8 @@ public final class NodeStorage {
     ///
     /// The host calls this repeatedly while idle, which shrinks the journal to its live entries.
     public func flushWhileIdle() {
-        self.journal.files.trimSpares(to: 1)
-        try? self.checkFlushed()
+        self.journal.files.trimSpareFiles(to: 1)
+        try? self.pollItemStoreFlush()
         let isWorthIt = self.unflushedBytes >= self.journal.settings.flushCheckBytes
         if isWorthIt || self.journal.awaitsItemFlush { try? self.flush() }
     }
@@ -138,10 +138,10 @@ public final class NodeStorage {
         let segment = settings.segmentBytes
         let window = min(max(itemBytes, segment), settings.unflushedBytesMax)
         // Keep the files that the current load will reuse: syncing a new file is slower.
-        self.journal.files.trimSpares(to: (window + self.recentBytes) / segment + 1)
+        self.journal.files.trimSpareFiles(to: (window + self.recentBytes) / segment + 1)
         self.compactionBudget = self.recentBytes < 2 * segment ? segment : 0
         self.recentBytes = 0
-        try? self.checkFlushed()
+        try? self.pollItemStoreFlush()
         if self.unflushedBytes >= window { try? self.flush() }
         self.journal.index.segments.mayHaveObsolete = true
         // A moved entry must not follow a pending record that replaces it. The commit of that
@@ -151,13 +151,13 @@ public final class NodeStorage {
 
     // MARK: Direct writes without a Raft entry
 
-    public func put(_ space: StoreSpace, _ key: [UInt8], _ value: [UInt8]) {
-        self.journal.put(space, key, value)
+    public func put(_ space: StoreKeyspace, _ key: [UInt8], _ value: [UInt8]) {
+        self.journal.logStorePut(space, key: key, value: value)
         self.items.put(space, key, value)
     }
 
-    public func deleteRange(_ space: StoreSpace, from: [UInt8], to: [UInt8]) {
-        self.journal.deleteRange(space, from: from, to: to)
+    public func deleteRange(_ space: StoreKeyspace, from: [UInt8], to: [UInt8]) {
+        self.journal.logStoreDeleteRange(space, from: from, to: to)
         self.items.deleteRange(space, from: from, to: to)
     }
 }

@@ -25,11 +25,11 @@ public protocol SegmentFiles: AnyObject {
     func remove(_ number: UInt64)
 
     /// Deletes the files kept for later segments, except for `count` of them.
-    func trimSpares(to count: Int)
+    func trimSpareFiles(to count: Int)
 }
 
 extension SegmentFiles {
-    public func trimSpares(to count: Int) {}
+    public func trimSpareFiles(to count: Int) {}
 
     public func write(_ bytes: [UInt8], to number: UInt64, at offset: Int) throws(StoreError) {
         try bytes.withUnsafeBufferPointer { (bytes) throws(StoreError) in

@@ -2,11 +2,10 @@ import Primitives
 
 /// The header of a segment file.
 ///
-/// ```
-/// 0    magic u64 | number u64 | owner u64 | first turn u64 | checksum u64
-/// 512  the SegmentSeal, once the segment is sealed
-/// 1024 a block with all groups' metadata | one block per turn | the segment index
-/// ```
+/// A segment has this layout, by byte offset:
+/// - 0: magic, number, owner, first turn and checksum, each a u64.
+/// - 512: the ``SegmentIndexLocator``, once the segment is sealed.
+/// - 1024: a block with all groups' metadata, one block per turn, and the segment index.
 struct SegmentHeader {
     /// `atolog01`: the last two letters name the layout of the segment and its blocks.
     static let magic: UInt64 = 0x3130_676F_6C6F_7461
@@ -22,7 +21,7 @@ struct SegmentHeader {
 extension SegmentHeader {
 
     init?(_ bytes: [UInt8]) {
-        guard let fields = ChecksummedFields.read(bytes, at: 0, count: 4), fields[0] == Self.magic,
+        guard let fields = ChecksummedFields.decode(bytes, at: 0, count: 4), fields[0] == Self.magic,
             fields[1] <= JournalRecord.numberMax, (1...JournalRecord.numberMax).contains(fields[3])
         else { return nil }
         self.init(number: fields[1], owner: fields[2], firstTurn: fields[3])
@@ -30,7 +29,7 @@ extension SegmentHeader {
 
     /// Whether the header is intact but names another format version.
     static func hasUnknownFormat(_ bytes: [UInt8]) -> Bool {
-        guard let magic = ChecksummedFields.read(bytes, at: 0, count: 4)?[0] else { return false }
+        guard let magic = ChecksummedFields.decode(bytes, at: 0, count: 4)?[0] else { return false }
         return magic != self.magic && magic << 16 == self.magic << 16
     }
 
@@ -45,7 +44,7 @@ extension SegmentHeader {
 ///
 /// It lets recovery skip the segment's blocks. The seal has its own sector, so a torn write only
 /// forces a full replay of the segment.
-struct SegmentSeal {
+struct SegmentIndexLocator {
     static let offset = 512
 
     var indexRange: Range<Int>
@@ -56,10 +55,10 @@ struct SegmentSeal {
 
 }
 
-extension SegmentSeal {
+extension SegmentIndexLocator {
 
     init?(_ bytes: [UInt8], of number: UInt64) {
-        guard let fields = ChecksummedFields.read(bytes, at: Self.offset, count: 6), fields[0] == number,
+        guard let fields = ChecksummedFields.decode(bytes, at: Self.offset, count: 6), fields[0] == number,
             let start = UInt32(exactly: fields[1]), let end = UInt32(exactly: fields[2]),
             start <= end, fields[3] <= JournalRecord.numberMax, fields[4] <= JournalRecord.numberMax
         else { return nil }
@@ -83,18 +82,18 @@ extension SegmentSeal {
 private enum ChecksummedFields {
     static func encode(_ fields: [UInt64]) -> [UInt8] {
         var writer = ByteWriter(reserving: fields.count * 8 + 8)
-        for field in fields { writer.u64(field) }
-        writer.u64(XXHash64.hash(writer.bytes))
+        for field in fields { writer.writeU64(field) }
+        writer.writeU64(XXHash64.hash(writer.bytes))
         return writer.bytes
     }
 
-    static func read(_ bytes: [UInt8], at start: Int, count: Int) -> [UInt64]? {
+    static func decode(_ bytes: [UInt8], at start: Int, count: Int) -> [UInt64]? {
         let end = start + count * 8
         guard end + 8 <= bytes.count else { return nil }
         var reader = ByteReader(bytes, in: start..<end + 8)
         var fields: [UInt64] = []
-        for _ in 0..<count { fields.append((try? reader.u64()) ?? 0) }
-        guard let checksum = try? reader.u64(),
+        for _ in 0..<count { fields.append((try? reader.readU64()) ?? 0) }
+        guard let checksum = try? reader.readU64(),
             checksum == XXHash64.hash(Array(bytes[start..<end]))
         else { return nil }
         return fields

@@ -11,7 +11,7 @@ struct JournalSegment: Equatable {
     /// The number of entries written to the segment, including obsolete ones.
     var entries = 0
     var liveEntries = 0
-    /// The sum of ``Run/weight`` over the written entries, and over the live ones.
+    /// The sum of the run weights over the written entries, and over the live ones.
     var weight = 0
     var liveWeight = 0
     /// Whether the segment index is written, after which nothing is appended.
@@ -47,21 +47,21 @@ struct SegmentTable {
     var liveBytes: Int { self.all.reduce(0) { $0 + $1.liveBytes } }
 
     /// Returns the total size of the segments that contain a turn after `turn`.
-    func bytes(after turn: UInt64) -> Int {
+    func segmentBytes(afterTurn turn: UInt64) -> Int {
         self.all.reduce(0) { $0 + ($1.lastTurn > turn ? $1.bytes : 0) }
     }
 
-    mutating func open(_ segment: JournalSegment) {
+    mutating func appendSegment(_ segment: JournalSegment) {
         precondition(self.all.last.map { $0.number < segment.number } ?? true)
         self.all.append(segment)
     }
 
-    mutating func didWrite(_ bytes: Int, turn: UInt64) {
+    mutating func recordBytesWritten(_ bytes: Int, turn: UInt64) {
         self.all[self.all.count - 1].bytes += bytes
         self.all[self.all.count - 1].lastTurn = turn
     }
 
-    /// Records that the newest segment was sealed with an index of `bytes` bytes.
+    /// Records that the newest segment was sealed with an index of `segmentBytes` bytes.
     mutating func didSeal(indexBytes bytes: Int, lastTurn: UInt64, entries: Int) {
         let position = self.all.count - 1
         self.all[position].bytes += bytes
@@ -73,7 +73,7 @@ struct SegmentTable {
     }
 
     /// Counts entries that were written to a segment.
-    mutating func add(_ count: Int, weight: Int, to number: UInt64) {
+    mutating func addLiveEntries(_ count: Int, weight: Int, to number: UInt64) {
         guard let position = self.position(of: number) else { return }
         self.all[position].entries += count
         self.all[position].liveEntries += count
@@ -82,7 +82,7 @@ struct SegmentTable {
     }
 
     /// Marks the entries of a run as obsolete, except for the `kept` parts of it.
-    mutating func remove(_ run: EntryRun, keeping kept: EntryRun...) {
+    mutating func markEntriesObsolete(_ run: LogEntryRun, keeping kept: LogEntryRun...) {
         let count = kept.reduce(run.count) { $0 - $1.count }
         guard count > 0, let position = self.position(of: run.segment) else { return }
         self.all[position].liveEntries -= count
@@ -98,7 +98,7 @@ struct SegmentTable {
 
     /// Removes and returns the segments, other than the newest, with no live entry and no unflushed
     /// turn.
-    mutating func takeObsolete(flushed turn: UInt64) -> [UInt64] {
+    mutating func removeObsoleteSegments(flushed turn: UInt64) -> [UInt64] {
         self.mayHaveObsolete = false
         guard let newest = self.newest?.number else { return [] }
         func isObsolete(_ segment: JournalSegment) -> Bool {

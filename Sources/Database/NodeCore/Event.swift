@@ -8,7 +8,7 @@ public import RequestFaults
 /// An input to a node, and the only way to change its state.
 public enum Event: Sendable {
     /// An operation from a client or a forwarding node, decoded by the host.
-    case operation(Operation, Origin)
+    case operation(Operation, OperationOrigin)
     /// A client's read that is to return the state before the latest change which affects it.
     ///
     /// The effect is `stale-read` or `stale-index`; the filter's table and key select the change.
@@ -26,15 +26,15 @@ public enum Event: Sendable {
     /// Measures the round trip to a node.
     case probe(NodeID, id: UInt64)
     case pauseReplication(to: [RegionID])
-    case pauseTables([TablePause])
+    case pauseTables([TableReplicationPause])
     /// Replaces the pauses of keys, indexes and streams.
-    indirect case pauseFeeds(FeedPauses)
+    indirect case pauseFeeds(ChangeFeedPauses)
     /// Lets pending changes through; one ``Effect/delivered(_:_:)`` with this number follows.
-    indirect case deliver(UInt64, DeliverySelection)
+    indirect case deliver(UInt64, PausedChangeSelection)
     /// Replaces the rules for duplicate deliveries; a rule that stays keeps its counters.
-    case duplicateDeliveries([DuplicateRule])
+    case duplicateDeliveries([DuplicateDeliveryRule])
     /// Sets the local replicas that lack replication permission; pauses stop their changes.
-    case deny(DeniedTables)
+    case deny(ReplicationDeniedTables)
     /// The current state of the KMS keys.
     indirect case keys(KMSKeyStates)
     /// The name of a connected node that cannot read record sections, or nil if there is none.
@@ -61,7 +61,7 @@ public enum Event: Sendable {
 }
 
 /// The recipient of an operation's outcome.
-public enum Origin: Hashable, Sendable {
+public enum OperationOrigin: Hashable, Sendable {
     case client(RequestID)
     /// A node of this region that forwarded the operation, with its call ID.
     indirect case peer(NodeID, call: UInt64)
@@ -91,17 +91,17 @@ public enum OperationOutcome: Sendable {
 /// sent: the batch is retried later and the effects stay queued.
 public enum Effect: Sendable {
     case send(Message, to: NodeID)
-    case respond(Origin, OperationOutcome)
+    case respond(OperationOrigin, OperationOutcome)
     /// The next response to this ``Event/staleRead(_:_:_:_:)`` shows an earlier state.
     case servedStale(RequestID)
     /// The destinations have applied these changes.
-    indirect case delivered(UInt64, Result<[WaitingChange], DeliveryError>)
+    indirect case delivered(UInt64, Result<[UndeliveredChange], ChangeDeliveryError>)
     /// Forward a client's operation to the node that can execute it.
     indirect case forward(RequestID, Operation, to: NodeID, call: UInt64)
     /// Write the incarnation to the data directory's identity before anything else uses it.
     case adoptIncarnation(UInt32)
     /// Invoke a function and report the result with ``Event/functionReturned(_:_:)``.
-    indirect case invokeFunction(FunctionCall)
+    indirect case invokeFunction(LambdaInvocation)
     /// The invocation's result is no longer needed.
     case cancelInvocation(UInt64)
     /// Append a block to a file in the backup store and report the result with ``ArchiveEvent``.

@@ -91,5 +91,5 @@ extension NodeTiming {
     /// How long a node must have had no work before it slows its heartbeats and rounds.
     static let idleDelay: Nanoseconds = .seconds(2)
     /// How long a node must be up before it gets its preferred leaderships back.
-    static let returnDelay: Nanoseconds = .seconds(5)
+    static let leaderReturnDelay: Nanoseconds = .seconds(5)
 }

@@ -19,17 +19,17 @@ extension Node {
             self.staleReads.requests[id] = .init(effect: effect, filter: filter)
             self.handleOperation(operation, from: .client(id))
         case .message(let message, let sender):
-            if self.context.outbox.isMember(sender) { self.receive(message, from: sender) }
+            if self.context.outbox.isClusterMember(sender) { self.receive(message, from: sender) }
         case .connected(let node):
-            guard self.context.outbox.isMember(node) else { return }
-            self.context.turn.peers.connected(to: node)
+            guard self.context.outbox.isClusterMember(node) else { return }
+            self.context.turn.peers.markConnected(to: node)
             self.handleConnectionOpened(node)
         case .inboundConnected(let node):
-            guard self.context.outbox.isMember(node) else { return }
-            self.context.turn.peers.liveness.inboundConnected(node)
+            guard self.context.outbox.isClusterMember(node) else { return }
+            self.context.turn.peers.liveness.markInboundConnected(node)
             self.failCalls(to: node)
             self.handleConnectionOpened(node)
-        case .disconnected(let node): if self.context.outbox.isMember(node) { self.handleConnectionClosed(node) }
+        case .disconnected(let node): if self.context.outbox.isClusterMember(node) { self.handleConnectionClosed(node) }
         case .layout(let layout): self.applyLayout(layout)
         case .settings(let settings): self.applySettings(settings)
         case .tick: self.tick()
@@ -45,15 +45,15 @@ extension Node {
         case .pauseFeeds(let pauses):
             self.context.turn.pauses = pauses
             for case let group? in self.context.groups.partitions { group.applyFeedPauses(&self.context.turn) }
-            self.triggers.step(self.context.catalog, self.context.groups, &self.context.turn, &self.context.outbox)
+            self.triggers.pollAndInvoke(self.context.catalog, self.context.groups, &self.context.turn, &self.context.outbox)
         case .deliver(let number, let selection): self.deliveryController.deliver(selection, as: number, &self.context)
         case .duplicateDeliveries(let rules): self.triggers.setDuplicateRules(rules)
-        case .deny(let tables): self.tables.reconciler.deny(tables)
-        case .keys(let book): self.tables.keys.update(book)
+        case .deny(let tables): self.tables.reconciler.denyReplication(for: tables)
+        case .keys(let book): self.tables.keys.updateKeyStates(book)
         case .outdatedNode(let name): self.context.features.outdatedNode = name
-        case .drain(let node, let until): self.context.drain.begin(of: node, until: until)
+        case .drain(let node, let until): self.context.drain.beginDraining(node, until: until)
         case .functionReturned(let call, let response):
-            self.triggers.handleResponse(
+            self.triggers.handleFunctionResponse(
                 call,
                 response,
                 self.context.catalog,
@@ -64,13 +64,13 @@ extension Node {
         case .reshape(let reshaping): self.tables.proposeRepartition(reshaping, cause: .hand, &self.context)
         case .findSplitPoint(let partition): self.autoSplit.requestSizeScan(self.context.groups[partition: partition])
         case .startedTogether:
-            self.context.turn.peers.liveness.skipQuietPeriod()
+            self.context.turn.peers.liveness.skipStartupVoteDelay()
             for case let group? in self.context.groups.slots where group.campaignsFirst {
                 group.campaign(&self.context.turn)
                 self.finishStep(of: group)
             }
-        case .rollShards(let shards): self.context.groups.rollShards(shards, &self.context.turn)
-        case .archive(let event): ArchiveController.handle(event, self.context.catalog, self.context.groups, &self.context.turn)
+        case .rollShards(let shards): self.context.groups.rollOverShards(shards, &self.context.turn)
+        case .archive(let event): ArchiveController.handleEvent(event, self.context.catalog, self.context.groups, &self.context.turn)
         }
     }
 
@@ -95,19 +95,19 @@ self.membership.handleJoinRequest(from: sender, boot: boot, &self.context)
         case .operation:
             preconditionFailure("hosts decode operations and pass them as events")
         case .operationResponse(let number, let response):
-            guard let call = self.context.requests.removeCall(number, sentTo: sender) else { return }
+            guard let call = self.context.requests.removePeerCall(number, sentTo: sender) else { return }
             self.completeCall(call, with: response)
         case .statementRequest(let call, let request):
             self.handleStatementRequest(request, from: sender, call: call)
         case .work(let call, let partition, let work):
             self.receive(work, partition, .peer(sender, call: call))
         case .workDone(let number, let result):
-            guard let call = self.context.requests.removeCall(number, sentTo: sender) else { return }
+            guard let call = self.context.requests.removePeerCall(number, sentTo: sender) else { return }
             self.handleWorkResult(call, result)
         case .catalogFence(let call):
             RequestForwarder.handleCatalogFence(from: sender, call: call, &self.context)
         case .catalogFenced(let number, let index):
-            guard let call = self.context.requests.removeCall(number, sentTo: sender) else { return }
+            guard let call = self.context.requests.removePeerCall(number, sentTo: sender) else { return }
             self.handleFenceResponse(call, index: index)
         case .partitionReady, .partitionReport, .partitionLost, .moveReport, .lineage, .partitionLoad, .capacity: self.receiveReport(message, from: sender) 
         case .partitionEnded(let partition): self.handlePartitionEnded(partition)
@@ -124,7 +124,7 @@ self.membership.handleJoinRequest(from: sender, boot: boot, &self.context)
         case .probeLoad, .clockReading, .trace:
             break
         case .probeResponse(let id, let sentAt, let arrivedAt):
-            self.context.outbox.add(
+            self.context.outbox.addEffect(
                 .probed(
                     sender,
                     id: id,
@@ -145,12 +145,12 @@ case .partitionReady(let table, let partition):
             self.tables.handleReport(report, of: table, &self.context)
         case .partitionLost(let table, let partition):
             guard self.context.catalog.table(table) != nil else { return }
-            self.tables.reconciler.recordLost(partition, of: table, by: sender)
+            self.tables.reconciler.recordReplicaLost(partition, of: table, by: sender)
 case .moveReport(let partition, let since, let isDone):
             guard let move = self.context.catalog.moves[partition], move.since == since else { return }
-            self.rebalancer.rounds.recordProgress(of: move, isDone: isDone, now: self.context.turn.now)
+            self.rebalancer.reconciler.recordProgress(of: move, isDone: isDone, now: self.context.turn.now)
         case .lineage(let report): self.tables.handleLineageReport(report, &self.context)
-        case .partitionLoad(let report): self.autoSplit.policy.record(report, from: sender, now: self.context.turn.now)
+        case .partitionLoad(let report): self.autoSplit.policy.recordLoadReport(report, from: sender, now: self.context.turn.now)
         case .capacity(let update): self.context.handleCapacityUpdate(update, from: sender)
 default: preconditionFailure("the message is not a report")
 }
@@ -186,21 +186,21 @@ default: preconditionFailure("the message is not a report")
     }
 
     mutating func handleConnectionClosed(_ node: NodeID) {
-        self.context.turn.peers.disconnected(from: node, now: self.context.turn.now)
+        self.context.turn.peers.markDisconnected(from: node, now: self.context.turn.now)
         self.failCalls(to: node)
         let region = self.context.settings.layout.member(node).region
         guard region != self.context.settings.region else { return }
         // Batches in flight to a leader on that node may be lost.
-        for case let group? in self.context.groups.partitions where group.replicates(to: node) {
+        for case let group? in self.context.groups.partitions where group.isReplicating(to: node) {
             group.handleLinkReset(to: region, &self.context.turn)
         }
     }
 
     /// Runs timers and periodic work; `planTick` must request a tick for each step that has any.
     private mutating func tick() {
-        self.context.timers.tick(now: self.context.turn.now)
+        self.context.timers.beginTick(now: self.context.turn.now)
         self.membership.sendHeartbeats(&self.context)
-        for node in self.context.turn.peers.liveness.newlyLost(now: self.context.turn.now) {
+        for node in self.context.turn.peers.liveness.detectLostNodes(now: self.context.turn.now) {
             self.handleNodeLost(node)
         }
         self.tickGroups()
@@ -210,8 +210,8 @@ default: preconditionFailure("the message is not a report")
         if self.staleReads.lookups.count > 0 { 
 for id in self.staleReads.lookups.ids(where: { _ in true }) { self.resumeLookup(id) }
  }
-        if !self.tables.eagerSync.isEmpty, !self.context.timers.isEager(now: self.context.turn.now) {
-            self.tables.eagerSync = EagerTableSync()
+        if !self.tables.eagerSync.isEmpty, !self.context.timers.isReconcilingEagerly(now: self.context.turn.now) {
+            self.tables.eagerSync = GlobalTableSyncCache()
         }
         self.workExecutor.recordTokens(&self.context)
         self.expireCalls()
@@ -221,7 +221,7 @@ for id in self.staleReads.lookups.ids(where: { _ in true }) { self.resumeLookup(
         self.replicator.releaseThrottledBatches(&self.context)
         if self.context.admission.isThrottling { self.context.sendCapacityUpdates() }
         ReplicaMaintenance.tickFeeds(&self.context)
-        self.triggers.tick(self.context.timers, self.context.catalog, self.context.groups, &self.context.turn, &self.context.outbox)
+        self.triggers.runTimers(self.context.timers, self.context.catalog, self.context.groups, &self.context.turn, &self.context.outbox)
         ReplicaMaintenance.sweepExpired(&self.context)
         self.tickAutoSplit()
         if self.context.timers.isDue(every: NodeTimers.round) {
@@ -231,7 +231,7 @@ for id in self.staleReads.lookups.ids(where: { _ in true }) { self.resumeLookup(
                 self.reconcileMembers()
                 self.sweepTombstones()
                 for case let group? in self.context.groups.slots {
-                    (group as? PartitionReplica)?.resumeTransfer(&self.context.turn)
+                    (group as? PartitionReplica)?.resumeChildTransfer(&self.context.turn)
                     group.scheduleCompaction(&self.context.turn)
                 }
                 self.recoverTransactions()
@@ -254,7 +254,7 @@ extension Message {
 
 extension InFlightRequests {
     /// Removes and returns a call to `node`, or returns nil if it is unknown or has expired.
-    fileprivate mutating func removeCall(_ number: UInt64, sentTo node: NodeID) -> PeerCall? {
+    fileprivate mutating func removePeerCall(_ number: UInt64, sentTo node: NodeID) -> PeerCall? {
         guard self.calls[number]?.node == node else { return nil }
         return self.calls.remove(number)
     }

@@ -17,7 +17,7 @@ import Throttling
 /// gets the ``NodeContext`` as a parameter. Components return what must happen next, such as a
 /// ``RouteAction``, and the node passes that on.
 ///
-/// Never copy a node. Unlike ``NodeLoop`` it is not `~Copyable`, because tracking its many fields
+/// Never copy a node. Unlike ``NodeEventLoop`` it is not `~Copyable`, because tracking its many fields
 /// through every method would add three minutes to each build.
 public struct Node {
 var context: NodeContext
@@ -42,18 +42,18 @@ var workExecutor = WorkExecutor()
 /// Stream readers that invoke functions.
 var triggers: TriggerController
 var indexBarrier = IndexBarrier()
-var staleReads = StaleReads()
+var staleReads = StaleReadTracker()
 var deliveryController = DeliveryController()
 
     /// Restores the node from storage.
     ///
     /// With empty storage, incarnation 1 bootstraps a new region.
     public init(settings: NodeSettings, storage: NodeStorage, now: Instant) throws(StoreError) {
-        let turn = Turn(
-            GroupSettings(settings),
+        let turn = EventLoopContext(
+            RaftGroupSettings(settings),
             storage,
-            Peers(
-                own: settings.id,
+            ClusterPeers(
+                localNode: settings.id,
                 regions: settings.layout.members.map(\.region),
                 now: now,
                 bug: settings.bug
@@ -71,7 +71,7 @@ var deliveryController = DeliveryController()
         self.snapshots = SnapshotTransfers(
             firstGeneration: UInt32(truncatingIfNeeded: numbers.next())
         )
-        let timers = NodeTimers(lead: numbers.below(NodeTiming.tick), now: now)
+        let timers = NodeTimers(lead: numbers.next(below: NodeTiming.tick), now: now)
         self.triggers = TriggerController(
             region: settings.regionName,
             recordsDeliveries: settings.recordsApplies
@@ -84,7 +84,7 @@ self.context.outbox.updateMembers(settings.layout)
             self.context.identity = ReplicaID(node: settings.id, incarnation: settings.incarnation)
             try self.replicas.restoreGroups(&self.context)
         }
-        for table in self.context.catalog.tables + self.context.catalog.sealedTables { self.context.features.recordUse(table) }
+        for table in self.context.catalog.tables + self.context.catalog.deletedTables { self.context.features.recordFeatures(of: table) }
         self.context.updateStableMembers()
     }
 
@@ -101,35 +101,35 @@ self.context.outbox.updateMembers(settings.layout)
         wall: WallTime,
         into effects: inout [Effect]
     ) {
-        self.context.turn.begin(now: now, wall: wall)
+        self.context.turn.updateClocks(now: now, wall: wall)
         self.tables.reconciler.setTime(now: now, wall: wall)
-        self.context.outbox.begin(&effects)
+        self.context.outbox.beginCollectingEffects(&effects)
         if self.replicas.catalogWasReplaced { self.reconcileAfterCatalogSnapshot() }
         self.dispatch(event)
-        self.context.outbox.end(&effects)
+        self.context.outbox.endCollectingEffects(&effects)
     }
 
     /// Ends a turn: queues the batched messages and adds all durable state to the store's batch.
     public mutating func endTurn(now: Instant, wall: WallTime, into effects: inout [Effect]) {
-        self.context.turn.begin(now: now, wall: wall)
+        self.context.turn.updateClocks(now: now, wall: wall)
         self.tables.reconciler.setTime(now: now, wall: wall)
-        self.context.outbox.begin(&effects)
+        self.context.outbox.beginCollectingEffects(&effects)
         if self.context.settings.isImmediate || self.hasHeldResponses { self.flushAndRelease() }
         // Flushing can apply entries of single-replica groups, which can give others an input.
-        while let group = self.context.turn.schedule.next() { self.flush(group) }
-        if self.context.admission.usage.isBehind(catalogVersion: self.context.catalog.version) {
+        while let group = self.context.turn.scheduler.nextReplicaToFlush() { self.flush(group) }
+        if self.context.admission.usage.needsNameResolution(catalogVersion: self.context.catalog.version) {
             self.context.admission.usage.resolveNames(self.context.catalog)
         }
         if self.context.admission.capacity.hasUrgentUpdate { self.context.sendCapacityUpdates() }
-        self.context.outbox.end(&effects)
+        self.context.outbox.endCollectingEffects(&effects)
     }
 
     /// Serves the strongly consistent reads that waited for the turn's commit.
     mutating func serveFencedReads(now: Instant, into effects: inout [Effect]) {
-        self.context.turn.begin(now: now, wall: self.context.turn.wall)
-        self.context.outbox.begin(&effects)
+        self.context.turn.updateClocks(now: now, wall: self.context.turn.wall)
+        self.context.outbox.beginCollectingEffects(&effects)
         for action in self.strong.takeFencedReads() { self.performStrongAction(action, nil) }
-        self.context.outbox.end(&effects)
+        self.context.outbox.endCollectingEffects(&effects)
     }
 
     /// Applies the settings that can change at run time.
@@ -140,29 +140,29 @@ self.context.outbox.updateMembers(settings.layout)
         self.context.settings.controlPlaneDelay = updated.controlPlaneDelay
         self.context.settings.replicationDelay = updated.replicationDelay
         self.context.settings.expiryPeriod = updated.expiryPeriod
-        self.context.settings.shards = updated.shards
-        self.context.settings.splits = updated.splits
+        self.context.settings.shardLimits = updated.shardLimits
+        self.context.settings.splitLimits = updated.splitLimits
         self.context.settings.capacity = updated.capacity
-        self.context.admission.capacity.setScale(updated.capacity)
+        self.context.admission.capacity.setCapacityScale(updated.capacity)
         self.context.settings.streamBytesMax = updated.streamBytesMax
-        self.context.settings.time = updated.time
+        self.context.settings.timeScale = updated.timeScale
         self.tables.applySettings(updated)
         self.context.turn.settings.replicationDelay = updated.replicationDelay
         self.context.turn.settings.expiryPeriod = updated.expiryPeriod
         // The byte limit is omitted because each replica's share is recomputed periodically.
-        self.context.turn.settings.shards.ageMax = updated.shards.ageMax
-        self.context.turn.settings.shards.keptFor = updated.shards.keptFor
+        self.context.turn.settings.shardLimits.ageMax = updated.shardLimits.ageMax
+        self.context.turn.settings.shardLimits.keptFor = updated.shardLimits.keptFor
     }
 
     /// Notifies the node that the turn's batch is durable and visible in the store.
     public mutating func turnCommitted() {
-        self.context.turn.schedule.committed()
+        self.context.turn.scheduler.notifyCommitted()
         if !self.replicas.erased.isEmpty { self.replicas.erased = [] }
-        if !self.context.turn.schedule.installed.isEmpty { self.replicas.finishInstalling(&self.context) }
+        if !self.context.turn.scheduler.installed.isEmpty { self.replicas.finishInstalling(&self.context) }
     }
 }
 
-extension GroupSettings {
+extension RaftGroupSettings {
     init(_ settings: NodeSettings) {
         self.init(region: settings.region)
         self.usesHybridClock = settings.usesHybridClock
@@ -173,7 +173,7 @@ extension GroupSettings {
         self.shippedBytesMax = settings.shippedBytesMax
         self.replicationDelay = settings.replicationDelay
         self.expiryPeriod = settings.expiryPeriod
-        self.shards = settings.shards
+        self.shardLimits = settings.shardLimits
         self.recordsSweeps = settings.recordsSweeps
         self.bug = settings.bug
     }

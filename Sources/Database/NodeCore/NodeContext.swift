@@ -21,9 +21,9 @@ var settings: NodeSettings
 /// This node's incarnation; nil while a node that lost its disk waits for a new one.
 var identity: ReplicaID?
 /// Storage, clocks, peers and randomness, which the replicas use too.
-var turn: Turn
+var turn: EventLoopContext
 /// The Raft replicas on this node.
-var groups = GroupTable()
+var groups = RaftReplicaRegistry()
 /// The effects of the current step.
 var outbox = Outbox()
 /// The local copy of the region's catalog, which may lag behind the leader's.
@@ -55,7 +55,7 @@ mutating func proposeToCatalog(_ command: CatalogCommand, _ waiter: CatalogWaite
 }
 let ticket = self.ticket(for: .catalog(waiter))
         do throws(ProposalError) {
-            try group.propose(command.encoded, ticket, &self.turn)
+            try group.proposeCommand(command.encoded, ticket: ticket, &self.turn)
         } catch {
             self.requests.pending.remove(ticket.number)
             return false
@@ -75,7 +75,7 @@ return true
     /// Excludes joining and leaving nodes, which may be permanently dead, from isolation checks.
     mutating func updateStableMembers() {
         self.turn.peers.liveness.setStableMembers { [nodeList = self.catalog.nodeList, outbox = self.outbox] in
-            nodeList[$0]?.phase == .settled && outbox.isMember($0)
+            nodeList[$0]?.phase == .settled && outbox.isClusterMember($0)
         }
     }
 
@@ -87,8 +87,8 @@ return true
 
     /// Returns whether an index may appear unreadable only because the local catalog is stale.
     func needsCatalogCheck(forIndex index: String?, of table: TableRecord) -> Bool {
-        guard let index, table.options.local(named: index) == nil else { return false }
-        let status = table.options.global(named: index)?.status ?? .creating
+        guard let index, table.options.localIndex(named: index) == nil else { return false }
+        let status = table.options.globalIndex(named: index)?.status ?? .creating
         return status == .creating && !self.isCatalogCurrent
     }
 
@@ -101,16 +101,16 @@ return true
     }
 
     mutating func sendCapacityUpdates() {
-        self.admission.capacity.sendUpdates(owner: self.catalogLeader, self.catalog, self.turn, &self.outbox)
+        self.admission.capacity.sendCapacityUpdates(owner: self.catalogLeader, self.catalog, self.turn, &self.outbox)
     }
 
-    mutating func handleCapacityUpdate(_ update: CapacityUpdate, from sender: NodeID) {
+    mutating func handleCapacityUpdate(_ update: TokenBucketSyncMessage, from sender: NodeID) {
         let (owner, now) = (self.catalogLeader, self.turn.now)
-        self.admission.capacity.receive(update, from: sender, owner: owner, self.catalog, now: now)
+        self.admission.capacity.receiveUpdate(update, from: sender, owner: owner, self.catalog, now: now)
     }
 
     /// Counts a transaction's outcome for each of its tables.
     mutating func countTransaction(_ response: OperationOutcome, of tables: [String], isWrite: Bool) {
-        self.requests.transactions.count(response, of: tables, isWrite: isWrite, self.catalog)
+        self.requests.transactions.recordOutcome(response, of: tables, isWrite: isWrite, self.catalog)
     }
 }

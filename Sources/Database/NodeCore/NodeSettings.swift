@@ -17,16 +17,16 @@ public struct NodeSettings: Sendable {
     public var usesHybridClock: Bool
     /// Seeds the node's generators (election stagger, choice of peers).
     public var seed: UInt64
-    /// Whether every version that a partition applies leaves an ``ApplyRecord``.
+    /// Whether every version that a partition applies leaves an ``AppliedWriteRecord``.
     public var recordsApplies = false
-    /// Whether every deletion by a sweep leaves a ``SweepRecord``.
+    /// Whether every deletion by a sweep leaves a ``TTLDeletionRecord``.
     public var recordsSweeps = false
-    /// Whether requests that wait for a log entry produce ``WaitRecord``s.
+    /// Whether requests that wait for a log entry produce ``CommitWaitEvent``s.
     public var recordsWaits = false
     /// Entries kept in a log for followers that lag a little.
-    public var logRetained = GroupLimits.logRetained
+    public var logRetained = RaftGroupLimits.logRetained
     /// The bytes of log that a partition retains while the backup store is unavailable.
-    public var unarchivedBytesMax = GroupLimits.unarchivedBytesMax
+    public var unarchivedBytesMax = RaftGroupLimits.unarchivedBytesMax
     /// The size of a snapshot chunk.
     public var snapshotChunkBytes = NodeLimits.snapshotChunkBytes
     /// The rate limit for copying to moving replicas while the node has clients.
@@ -41,17 +41,17 @@ public struct NodeSettings: Sendable {
     /// How long tables and indexes stay in transitional states.
     public var controlPlaneDelay: Nanoseconds = 0
     /// The limit on replication bytes in flight to one region, across all partitions.
-    public var shippedBytesMax = GroupLimits.shippedBytesMax
+    public var shippedBytesMax = RaftGroupLimits.shippedBytesMax
     /// How long changes wait before they are sent to other regions.
     public var replicationDelay = ReplicationDelay.none
-    /// The speed-up of long timeouts; `expiryPeriod` and `shards` are already scaled.
-    public var time = TimeScale.real
+    /// The speed-up of long timeouts; `expiryPeriod` and `shardLimits` are already scaled.
+    public var timeScale = TimeScale.real
     /// How often each partition looks for expired items.
     public var expiryPeriod: Nanoseconds = .seconds(60)
     /// The limits for rolling over and trimming stream shards.
-    public var shards = Partition.ShardLimits()
+    public var shardLimits = Partition.ShardLimits()
     /// The thresholds for automatic splits and merges, or nil to disable them.
-    public var splits: SplitLimits?
+    public var splitLimits: PartitionSplitLimits?
     /// The fraction of DynamoDB's limits at which requests are throttled, or nil for no throttling.
     public var capacity: CapacityScale?
     /// Whether a Kinesis endpoint is available as a streaming destination.
@@ -59,13 +59,13 @@ public struct NodeSettings: Sendable {
     /// The bytes that streams may use on this node, shared equally among its replicas.
     public var streamBytesMax: UInt64 = 256 << 20
     /// Records that one part of an index's backfill reads.
-    public var indexBackfillRecords = GroupLimits.indexBackfillRecords
-    /// See ``HybridClock/exactZero``.
+    public var indexBackfillRecords = RaftGroupLimits.indexBackfillRecords
+    /// See ``HybridClock/unskewedOrigin``.
     public var exactClockZero: UInt64?
     /// The maximum number of records that one page reads, including tombstones.
-    public var pageRecords = GroupLimits.pageRecords
+    public var pageRecords = RaftGroupLimits.pageRecords
     /// The injected bug; only simulations set it.
-    public var bug: Bug?
+    public var bug: InjectedBug?
 
     public init(
         id: NodeID,

@@ -33,18 +33,18 @@ struct NodeTimers {
     }
 
     /// Starts a short period in which the node reconciles tables in every turn.
-    mutating func beginEagerPeriod(now: Instant) { self.eagerUntil = now + NodeTiming.reconcile }
+    mutating func beginEagerReconcile(now: Instant) { self.eagerUntil = now + NodeTiming.reconcile }
 
-    func isEager(now: Instant) -> Bool { now < self.eagerUntil }
+    func isReconcilingEagerly(now: Instant) -> Bool { now < self.eagerUntil }
 
     /// Keeps heartbeats and reconcile rounds at their full rate for ``NodeTiming/idleDelay``.
     mutating func recordActivity(now: Instant) { self.activeUntil = now + NodeTiming.idleDelay }
 
     // MARK: During a tick
 
-    mutating func tick(now: Instant) {
+    mutating func beginTick(now: Instant) {
         self.previousSlot = self.slot
-        self.slot = self.slot(at: now)
+        self.slot = self.timeSlot(at: now)
         self.nextTick = .distantFuture
     }
 
@@ -55,7 +55,7 @@ struct NodeTimers {
 
     /// Returns true once per heartbeat interval.
     mutating func claimDueHeartbeat(now: Instant) -> Bool {
-        guard self.heartbeatSlot == 0 || self.nextHeartbeat(now: now) <= self.slot else {
+        guard self.heartbeatSlot == 0 || self.nextHeartbeatSlot(now: now) <= self.slot else {
             return false
         }
         self.heartbeatSlot = self.slot
@@ -69,37 +69,37 @@ struct NodeTimers {
 
     /// Requests a tick at the first multiple of `count` slots after `instant`.
     mutating func requestTick(every count: UInt64 = 1, after instant: Instant) {
-        self.request(Self.multiple(of: count, after: self.slot(at: instant)), lead: self.lead)
+        self.scheduleTick(atSlot: Self.nextMultiple(of: count, after: self.timeSlot(at: instant)), lead: self.lead)
     }
 
     /// Requests a tick for the next heartbeat, and for the next reconcile round if one is needed.
     mutating func requestPeriodicTick(now: Instant) {
         let isActive = now < self.activeUntil
         let period = isActive || self.needsRounds ? Self.round : Self.longRound
-        let slot = min(self.nextHeartbeat(now: now), Self.multiple(of: period, after: self.slot))
-        self.request(slot, lead: isActive ? self.lead : 0)
+        let slot = min(self.nextHeartbeatSlot(now: now), Self.nextMultiple(of: period, after: self.slot))
+        self.scheduleTick(atSlot: slot, lead: isActive ? self.lead : 0)
     }
 
-    private mutating func request(_ slot: UInt64, lead: Nanoseconds) {
+    private mutating func scheduleTick(atSlot slot: UInt64, lead: Nanoseconds) {
         self.nextTick = min(self.nextTick, Instant(nanoseconds: slot * NodeTiming.tick - lead))
     }
 
     /// An idle node sends three heartbeats in each long round: 160, 160 and 180 ms apart.
-    private func nextHeartbeat(now: Instant) -> UInt64 {
+    private func nextHeartbeatSlot(now: Instant) -> UInt64 {
         guard now >= self.activeUntil else {
             let interval = NodeTiming.heartbeat / NodeTiming.tick
-            return Self.multiple(of: interval, after: self.heartbeatSlot)
+            return Self.nextMultiple(of: interval, after: self.heartbeatSlot)
         }
         let (offset, third) = (self.heartbeatSlot % Self.longRound, Self.longRound / 3)
-        let next = offset < 2 * third ? Self.multiple(of: third, after: offset) : Self.longRound
+        let next = offset < 2 * third ? Self.nextMultiple(of: third, after: offset) : Self.longRound
         return self.heartbeatSlot - offset + next
     }
 
-    private func slot(at instant: Instant) -> UInt64 {
+    private func timeSlot(at instant: Instant) -> UInt64 {
         (instant.nanoseconds + self.lead) / NodeTiming.tick
     }
 
-    private static func multiple(of count: UInt64, after slot: UInt64) -> UInt64 {
+    private static func nextMultiple(of count: UInt64, after slot: UInt64) -> UInt64 {
         (slot / count + 1) * count
     }
 }

@@ -12,26 +12,26 @@ struct Outbox {
     }
 
     /// Returns whether a node is a cluster member with which messages are exchanged.
-    func isMember(_ node: NodeID) -> Bool {
+    func isClusterMember(_ node: NodeID) -> Bool {
         Int(node.index) < self.isListed.count && self.isListed[Int(node.index)]
     }
 
     /// Takes over the effects collected since the last commit, in order to append to them.
-    mutating func begin(_ effects: inout [Effect]) {
+    mutating func beginCollectingEffects(_ effects: inout [Effect]) {
         precondition(self.effects.isEmpty, "one event at a time")
         swap(&self.effects, &effects)
     }
 
-    mutating func end(_ effects: inout [Effect]) { swap(&self.effects, &effects) }
+    mutating func endCollectingEffects(_ effects: inout [Effect]) { swap(&self.effects, &effects) }
 
-    mutating func add(_ effect: Effect) { self.effects.append(effect) }
+    mutating func addEffect(_ effect: Effect) { self.effects.append(effect) }
 
     mutating func send(_ message: Message, to node: NodeID) {
-        guard self.isMember(node) else { return }
+        guard self.isClusterMember(node) else { return }
         self.effects.append(.send(message, to: node))
     }
 
-    mutating func respond(to origin: Origin, with response: OperationOutcome) {
+    mutating func respond(to origin: OperationOrigin, with response: OperationOutcome) {
         self.effects.append(.respond(origin, response))
     }
 }

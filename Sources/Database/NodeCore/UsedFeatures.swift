@@ -21,25 +21,25 @@ public struct UsedFeatures {
 
     /// The format version that the used features need, or nil if none is used.
     public var format: UInt16? {
-        if self.hasSections { return Formats.recordSections }
-        if self.hasSurvivors { return Formats.survivors }
-        if self.hasStrongTables { return Formats.strongTables }
-        if self.hasDenials { return Formats.longTimeouts }
-        return self.hasBackups ? Formats.backups : nil
+        if self.hasSections { return FormatVersions.recordSections }
+        if self.hasSurvivors { return FormatVersions.survivors }
+        if self.hasStrongTables { return FormatVersions.strongTables }
+        if self.hasDenials { return FormatVersions.longTimeouts }
+        return self.hasBackups ? FormatVersions.backups : nil
     }
 
     /// Rejects a command that would store a record which the outdated node cannot read.
-    func check(_ command: CatalogCommand) throws(ServiceError) {
+    func checkCompatibility(of command: CatalogCommand) throws(ServiceError) {
         guard let outdatedNode else { return }
         switch command {
         case .createTable(let table), .changeTable(let table):
             guard table.hasSections else { return }
-            throw .outdatedNode(outdatedNode, that: "cannot store this table's new settings")
+            throw .nodeNeedsUpgrade(outdatedNode, that: "cannot store this table's new settings")
         default: break
         }
     }
 
-    mutating func recordUse(_ table: TableRecord) {
+    mutating func recordFeatures(of table: TableRecord) {
         if table.usesBackups { self.hasBackups = true }
         if table.hasDenial { self.hasDenials = true }
         if table.isStrong { self.hasStrongTables = true }
@@ -48,7 +48,7 @@ public struct UsedFeatures {
     }
 
     /// Records a partition's features, which its log may show before the local catalog does.
-    mutating func recordUse(_ group: PartitionReplica) {
+    mutating func recordFeatures(of group: PartitionReplica) {
         if group.isArchived { self.hasBackups = true }
         if group.hasSharedLog { self.hasStrongTables = true }
         if group.partition.sharedLog.survivor != nil { self.hasSurvivors = true }
@@ -57,7 +57,7 @@ public struct UsedFeatures {
 
 extension ServiceError {
     /// The error for a feature that a node's binary lacks; `lack` completes "an Atoll that".
-    public static func outdatedNode(_ name: String, that lack: String) -> ServiceError {
+    public static func nodeNeedsUpgrade(_ name: String, that lack: String) -> ServiceError {
         .validation("Node \(name) runs an Atoll that \(lack); finish with: atoll cluster upgrade")
     }
 }

@@ -19,7 +19,7 @@ struct ArchivedLog {
             var tail = ByteReader(
                 try backupStore.read(name, max(0, bytes - ArchiveBlock.tailBytes)..<bytes)
             )
-            if let length = try? Int(tail.u32()), length <= bytes,
+            if let length = try? Int(tail.readU32()), length <= bytes,
                 let last = try Self.readHeader(at: bytes - length, of: name, bytes, backupStore),
                 last.whole == length
             {
@@ -42,8 +42,8 @@ struct ArchivedLog {
             _ backupStore: any BackupStore
         ) throws(ArchiveError) -> (header: ArchiveBlock.Header, whole: Int)? {
             let lead = try backupStore.read(name, offset..<offset + ArchiveBlock.leadBytes)
-            guard let (head, blockLength) = ArchiveBlock.lengths(lead), offset + blockLength <= bytes,
-                let header = ArchiveBlock.header(try backupStore.read(name, offset..<offset + head))
+            guard let (head, blockLength) = ArchiveBlock.decodeLengths(lead), offset + blockLength <= bytes,
+                let header = ArchiveBlock.decodeHeader(try backupStore.read(name, offset..<offset + head))
             else { return nil }
             return (header, blockLength)
         }
@@ -63,7 +63,7 @@ struct ArchivedLog {
     }
 
     /// Returns a gapless sequence of files from `index` up to a restore time.
-    func chain(after index: UInt64, until restoreTime: WallTime) -> [File] {
+    func contiguousFiles(after index: UInt64, until restoreTime: WallTime) -> [File] {
         // Use one pass: five weeks produce a thousand files, and every snapshot traverses them.
         var chain: [File] = []
         var rest = self.files[...]
@@ -82,7 +82,7 @@ struct ArchivedLog {
 
     /// Visits the changes after `index` until the watermark reaches the restore time or the
     /// partition closes.
-    func read(
+    func readChanges(
         after index: UInt64,
         until restoreTime: WallTime,
         _ backupStore: any BackupStore,
@@ -93,7 +93,7 @@ struct ArchivedLog {
             let before = position
             // If one file is corrupt, another leader's file may have the same entries.
             for file in self.files(after: position) where position == before {
-                if try self.read(file, &position, until: restoreTime, backupStore, visit) { return }
+                if try self.readChanges(in: file, position: &position, until: restoreTime, from: backupStore, visit) { return }
             }
             guard position > before else {
                 let name = self.files(after: position).first?.name.text ?? "the log"
@@ -103,11 +103,11 @@ struct ArchivedLog {
     }
 
     /// - Returns: whether nothing more is needed.
-    private func read(
-        _ file: File,
-        _ position: inout UInt64,
+    private func readChanges(
+        in file: File,
+        position: inout UInt64,
         until restoreTime: WallTime,
-        _ backupStore: any BackupStore,
+        from backupStore: any BackupStore,
         _ visit: (ArchivedChange) -> Void
     ) throws(ArchiveError) -> Bool {
         var offset = 0

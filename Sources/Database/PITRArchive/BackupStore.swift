@@ -4,7 +4,7 @@ public import Primitives
 /// Read access to the table snapshots and log files of one archive or backup.
 public protocol BackupStore: AnyObject {
     /// Returns the log files and their current sizes.
-    func logs() throws(ArchiveError) -> [(file: ArchiveFile, bytes: Int)]
+    func listLogFiles() throws(ArchiveError) -> [(file: ArchiveFile, bytes: Int)]
 
     /// Reads a byte range; the result is short at the end of the file and empty for a deleted file.
     func read(_ file: ArchiveFile, _ range: Range<Int>) throws(ArchiveError) -> [UInt8]
@@ -13,7 +13,7 @@ public protocol BackupStore: AnyObject {
     func snapshotManifests() throws(ArchiveError) -> [[UInt8]]
 
     /// Opens one node's checkpoint in a snapshot.
-    func store(_ name: String, of copy: UInt64) throws(ArchiveError) -> any ReadableStore
+    func openCheckpoint(_ name: String, inSnapshot copy: UInt64) throws(ArchiveError) -> any ReadableStore
 }
 
 /// The reason why a table cannot be restored to a given time.

@@ -3,13 +3,13 @@ public import PartitionStore
 /// An in-memory ``BackupStore`` whose files simulations and tests can corrupt.
 public final class MemoryBackupStore: BackupStore {
     /// A snapshot's manifest and its node stores by name.
-    public struct Copy {
+    public struct StoredSnapshot {
         public var manifest: [UInt8]
         public var stores: [String: MemoryStore]
     }
 
     public var files: [ArchiveFile: [UInt8]] = [:]
-    public var snapshots: [UInt64: Copy] = [:]
+    public var snapshots: [UInt64: StoredSnapshot] = [:]
 
     public init() {}
 
@@ -20,12 +20,12 @@ public final class MemoryBackupStore: BackupStore {
     }
 
     public func addSnapshot(_ copy: TableBaseSnapshot, _ stores: [String: MemoryStore]) {
-        self.snapshots[copy.id] = Copy(manifest: copy.encoded, stores: stores)
+        self.snapshots[copy.id] = StoredSnapshot(manifest: copy.encoded, stores: stores)
     }
 
     // MARK: BackupStore
 
-    public func logs() -> [(file: ArchiveFile, bytes: Int)] {
+    public func listLogFiles() -> [(file: ArchiveFile, bytes: Int)] {
         self.files.map { ($0.key, $0.value.count) }
     }
 
@@ -36,7 +36,7 @@ public final class MemoryBackupStore: BackupStore {
 
     public func snapshotManifests() -> [[UInt8]] { self.snapshots.values.map(\.manifest) }
 
-    public func store(_ name: String, of copy: UInt64) throws(ArchiveError) -> any ReadableStore {
+    public func openCheckpoint(_ name: String, inSnapshot copy: UInt64) throws(ArchiveError) -> any ReadableStore {
         guard let store = self.snapshots[copy]?.stores[name] else {
             throw .corrupt("the copy of \(name) is gone")
         }

@@ -8,7 +8,7 @@ public import Primitives
 /// long.
 public struct PointInTimeTable {
     /// An item's net change between two times.
-    public struct Change: Equatable, Sendable {
+    public struct ItemChange: Equatable, Sendable {
         public var key: ItemKey
         public var former: Item?
         public var current: Item?
@@ -44,7 +44,7 @@ public struct PointInTimeTable {
     }
 
     /// Returns the item count and total size without scanning the snapshot.
-    public func totals() throws(ArchiveError) -> (items: Int, bytes: Int) {
+    public func itemCountAndSize() throws(ArchiveError) -> (items: Int, bytes: Int) {
         var totals = (items: 0, bytes: 0)
         for (index, part) in self.snapshot.parts.enumerated() {
             totals.items += Int(clamping: part.partition.itemCount)
@@ -68,12 +68,12 @@ public struct PointInTimeTable {
     // MARK: Items
 
     /// Visits the items of a part in the order of their keys, until `visit` returns false.
-    public func read(part: Int, _ visit: (ItemKey, Item) -> Bool) throws(ArchiveError) {
-        let store = try self.store(of: part)
+    public func forEachItem(inPart: Int, _ visit: (ItemKey, Item) -> Bool) throws(ArchiveError) {
+        let store = try self.openCheckpoint(ofPart: inPart)
         var (copied, shouldContinue) = (UInt64(0), true)
-        for slice in self.slices(of: part) {
+        for slice in self.keyRangeSlices(ofPart: inPart) {
             var latest: [ItemKey: ArchivedChange] = [:]
-            try self.replay(part, in: slice) { latest[$0.key] = $0 }
+            try self.replayChanges(ofPart: inPart, in: slice) { latest[$0.key] = $0 }
             var changes = latest.values.sorted { $0.key < $1.key }[...]
             // Emits the changes up to and including a snapshot key, and returns whether one
             // replaced it.
@@ -86,7 +86,7 @@ public struct PointInTimeTable {
                 }
                 return isReplaced
             }
-            try self.scan(part, slice, store) { key, item in
+            try self.scanSnapshot(part: inPart, range: slice, store: store) { key, item in
                 copied += 1
                 if !emitChanges(through: key), shouldContinue { shouldContinue = visit(key, item) }
                 return shouldContinue
@@ -94,7 +94,7 @@ public struct PointInTimeTable {
             _ = emitChanges(through: nil)
             guard shouldContinue else { return }
         }
-        let partition = self.snapshot.parts[part].partition
+        let partition = self.snapshot.parts[inPart].partition
         guard copied == partition.itemCount else {
             throw .corrupt(
                 "the copy has \(copied) of partition \(partition.id.number)'s "
@@ -106,21 +106,21 @@ public struct PointInTimeTable {
     /// Visits a part's items that were written after `since`, in key order.
     ///
     /// Items that were both created and deleted in that period are omitted.
-    public func changes(
+    public func forEachChange(
         since: WallTime,
         part: Int,
-        _ visit: (Change) -> Bool
+        _ visit: (ItemChange) -> Bool
     ) throws(ArchiveError) {
         precondition(self.snapshot.earliestRestoreTime <= since, "the timeline was told since when")
-        let store = try self.store(of: part)
-        for slice in self.slices(of: part) {
+        let store = try self.openCheckpoint(ofPart: part)
+        for slice in self.keyRangeSlices(ofPart: part) {
             var (before, after) = ([ItemKey: ArchivedChange](), [ItemKey: ArchivedChange]())
-            try self.replay(part, in: slice) { change in
+            try self.replayChanges(ofPart: part, in: slice) { change in
                 if change.restoreTime <= since { before[change.key] = change }
                 after[change.key] = change.restoreTime <= since ? nil : change
             }
             for last in after.values.sorted(by: { $0.key < $1.key }) {
-                var change = Change(key: last.key, current: last.item, time: last.restoreTime)
+                var change = ItemChange(key: last.key, current: last.item, time: last.restoreTime)
                 if let former = before[last.key] {
                     change.former = former.item
                 } else {
@@ -133,7 +133,7 @@ public struct PointInTimeTable {
 
     // MARK: Logs
 
-    private func slices(of part: Int) -> [KeyRange] {
+    private func keyRangeSlices(ofPart part: Int) -> [KeyRange] {
         let range = self.snapshot.parts[part].partition.range
         let bytes = self.logSpans[part].flatMap(\.files).reduce(0) { $0 + $1.bytes }
         let count = UInt64(bytes / self.sliceBytes + 1)
@@ -149,8 +149,8 @@ public struct PointInTimeTable {
     }
 
     /// Visits a slice's changes up to the restore time, in order for each key.
-    private func replay(
-        _ part: Int,
+    private func replayChanges(
+        ofPart part: Int,
         in slice: KeyRange,
         _ visit: (ArchivedChange) -> Void
     ) throws(ArchiveError) {
@@ -165,7 +165,7 @@ public struct PointInTimeTable {
     ) throws(ArchiveError) {
         for span in self.logSpans[part] {
             guard let keys = span.keys.intersection(slice) else { continue }
-            try span.log.read(after: span.after, until: self.restoreTime, self.backupStore) { change in
+            try span.log.readChanges(after: span.after, until: self.restoreTime, self.backupStore) { change in
                 if keys.contains(change.key.bytes) { visit(change) }
             }
         }
@@ -173,9 +173,9 @@ public struct PointInTimeTable {
 
     // MARK: The snapshot
 
-    private func store(of part: Int) throws(ArchiveError) -> any ReadableStore {
+    private func openCheckpoint(ofPart part: Int) throws(ArchiveError) -> any ReadableStore {
         let part = self.snapshot.parts[part]
-        let store = try self.backupStore.store(part.store, of: self.snapshot.id)
+        let store = try self.backupStore.openCheckpoint(part.store, inSnapshot: self.snapshot.id)
         let found: CheckpointedPartition?
         do throws(StoreError) {
             found = try CheckpointedPartition(part.partition.id, in: store)
@@ -188,21 +188,21 @@ public struct PointInTimeTable {
         return store
     }
 
-    private func scan(
-        _ part: Int,
-        _ slice: KeyRange,
-        _ store: any ReadableStore,
+    private func scanSnapshot(
+        part: Int,
+        range slice: KeyRange,
+        store: any ReadableStore,
         _ visit: (ItemKey, Item) -> Bool
     ) throws(ArchiveError) {
         let id = self.snapshot.parts[part].partition.id
-        let end = slice.end.map { PartitionKeys.item(id, $0.bytes) } ?? PartitionKeys.end(id)
+        let end = slice.end.map { PartitionStoreKeys.itemRecordKey(id, $0.bytes) } ?? PartitionStoreKeys.upperBound(of: id)
         var failure: ArchiveError?
         do throws(StoreError) {
-            let start = PartitionKeys.item(id, slice.start.bytes)
+            let start = PartitionStoreKeys.itemRecordKey(id, slice.start.bytes)
             try store.scan(.item, from: start, to: end, reverse: false) { stored, value in
-                let key = PartitionKeys.itemKey(stored)
+                let key = PartitionStoreKeys.extractItemKey(from: stored)
                 do throws(ArchiveError) {
-                    return try Self.item(Array(value), key).map { visit(key, $0) } ?? true
+                    return try Self.decodeItem(Array(value), key: key).map { visit(key, $0) } ?? true
                 } catch {
                     failure = error
                     return false
@@ -223,17 +223,17 @@ public struct PointInTimeTable {
         do throws(StoreError) {
             value = try store.get(
                 .item,
-                PartitionKeys.item(self.snapshot.parts[part].partition.id, key)
+                PartitionStoreKeys.itemRecordKey(self.snapshot.parts[part].partition.id, key)
             )
         } catch {
             throw ArchiveError(error)
         }
         guard let value else { return nil }
-        return try Self.item(value, key)
+        return try Self.decodeItem(value, key: key)
     }
 
     /// Nil for a tombstone.
-    private static func item(_ value: [UInt8], _ key: ItemKey) throws(ArchiveError) -> Item? {
+    private static func decodeItem(_ value: [UInt8], key: ItemKey) throws(ArchiveError) -> Item? {
         guard let record = try? ItemRecord(value), record.hashMatches(key) else {
             throw .corrupt("an item of the copy fails its checksum")
         }

@@ -31,7 +31,7 @@ public struct RestoreTimeline {
             .sorted { ($0.earliestRestoreTime, $0.id) < ($1.earliestRestoreTime, $1.id) }
         self.hasCorruptManifests = self.snapshots.count < manifests.count
         var logs: [ArchivedLog] = []
-        for (name, bytes) in try backupStore.logs().sorted(by: { $0.file < $1.file }) {
+        for (name, bytes) in try backupStore.listLogFiles().sorted(by: { $0.file < $1.file }) {
             guard let file = try ArchivedLog.File(name, bytes: bytes, backupStore) else { continue }
             if logs.last?.partition == name.partition {
                 logs[logs.count - 1].files.append(file)
@@ -63,7 +63,7 @@ public struct RestoreTimeline {
 
     /// Returns the table at a restore time; with `since`, it can also list the changes from then
     /// on.
-    public func table(
+    public func pointInTimeTable(
         at restoreTime: WallTime,
         since: WallTime? = nil
     ) throws(ArchiveError) -> PointInTimeTable {
@@ -83,7 +83,7 @@ public struct RestoreTimeline {
 
     /// Returns the table at a snapshot's earliest restore time; the snapshot need not be stored
     /// yet.
-    public func table(of copy: TableBaseSnapshot) -> PointInTimeTable? {
+    public func pointInTimeTable(of copy: TableBaseSnapshot) -> PointInTimeTable? {
         let (spans, reach) = self.logSpans(of: copy, until: copy.earliestRestoreTime)
         return reach >= copy.earliestRestoreTime ? PointInTimeTable(copy.earliestRestoreTime, copy, spans, self.backupStore) : nil
     }
@@ -107,7 +107,7 @@ public struct RestoreTimeline {
                     keys: partition.range,
                     files: []
                 )
-                reached = self.collectSpans(first, from: reached, until: restoreTime, into: &spans)
+                reached = self.collectLogSpans(first, from: reached, until: restoreTime, into: &spans)
             }
             all.append(spans)
             reach = min(reach, reached)
@@ -118,7 +118,7 @@ public struct RestoreTimeline {
     /// Collects the spans of a log and of its descendants' logs.
     ///
     /// - Returns: the lowest watermark reached by any of the span's keys.
-    private func collectSpans(
+    private func collectLogSpans(
         _ span: LogSpan,
         from watermark: WallTime,
         until restoreTime: WallTime,
@@ -126,7 +126,7 @@ public struct RestoreTimeline {
     ) -> WallTime {
         guard watermark < restoreTime else { return watermark }
         var span = span
-        span.files = span.log.chain(after: span.after, until: restoreTime)
+        span.files = span.log.contiguousFiles(after: span.after, until: restoreTime)
         spans.append(span)
         let reached = span.files.reduce(watermark) { max($0, $1.end.watermark) }
         guard reached < restoreTime, span.files.last?.end.isClosing == true else { return reached }
@@ -135,9 +135,9 @@ public struct RestoreTimeline {
         for child in self.logs where child.partition > parent && child.commonHeader.parents.contains(parent) {
             guard let keys = child.commonHeader.range.intersection(span.keys) else { continue }
             let next = LogSpan(log: child, after: child.commonHeader.start, keys: keys, files: [])
-            let level = self.collectSpans(next, from: reached, until: restoreTime, into: &spans)
-            levels.raise(keys, to: level.nanoseconds)
+            let level = self.collectLogSpans(next, from: reached, until: restoreTime, into: &spans)
+            levels.advance(keys, to: level.nanoseconds)
         }
-        return max(reached, WallTime(nanoseconds: levels.lowest(in: span.keys)))
+        return max(reached, WallTime(nanoseconds: levels.minimumProgress(in: span.keys)))
     }
 }

@@ -7,7 +7,7 @@ public import Primitives
 /// Each partition is captured at a different time. Replaying the logs from there yields the table
 /// at ``earliestRestoreTime`` or any later time.
 public struct TableBaseSnapshot: Equatable, Sendable {
-    public struct Part: Equatable, Sendable {
+    public struct PartitionCheckpoint: Equatable, Sendable {
         /// The name of the store that has it.
         public var store: String
         public var partition: CheckpointedPartition
@@ -16,7 +16,7 @@ public struct TableBaseSnapshot: Equatable, Sendable {
     public let id: UInt64
     public let schema: KeySchema
     /// The partitions in key order, which together cover all keys.
-    public let parts: [Part]
+    public let parts: [PartitionCheckpoint]
 
     /// An upper bound on the restore times of all changes in the snapshot.
     public var earliestRestoreTime: WallTime {
@@ -28,7 +28,7 @@ public struct TableBaseSnapshot: Equatable, Sendable {
 
     /// Greedily picks the indexes of nodes that together hold all partitions; nil if one is
     /// missing.
-    public static func chooseSources(of partitions: [PartitionID], among held: [[PartitionID]]) -> [Int]?
+    public static func chooseSourceNodes(of partitions: [PartitionID], among held: [[PartitionID]]) -> [Int]?
     {
         var (left, chosen) = (Set(partitions), [Int]())
         while !left.isEmpty {
@@ -53,15 +53,15 @@ public struct TableBaseSnapshot: Equatable, Sendable {
         archive: UInt64,
         in stores: [(name: String, store: any ReadableStore)]
     ) throws(ArchiveError) {
-        var parts: [Part] = []
+        var parts: [PartitionCheckpoint] = []
         for partition in partitions {
-            var found: [Part] = []
+            var found: [PartitionCheckpoint] = []
             for (name, store) in stores {
                 do throws(StoreError) {
                     guard let copied = try CheckpointedPartition(partition, in: store),
                         copied.archiving.id == archive
                     else { continue }
-                    found.append(Part(store: name, partition: copied))
+                    found.append(PartitionCheckpoint(store: name, partition: copied))
                 } catch {
                     throw ArchiveError(error)
                 }
@@ -81,17 +81,17 @@ public struct TableBaseSnapshot: Equatable, Sendable {
 
     public var encoded: [UInt8] {
         var writer = ByteWriter()
-        writer.u16(Formats.backups)
-        writer.varint(self.id)
-        writer.list(self.schema.attributes) { writer, key in
-            writer.block(key.name)
-            writer.u8(key.type.rawValue)
+        writer.writeU16(FormatVersions.backups)
+        writer.writeVarint(self.id)
+        writer.writeList(self.schema.attributes) { writer, key in
+            writer.writeSizedBytes(key.name)
+            writer.writeU8(key.type.rawValue)
         }
-        writer.list(self.parts) { writer, part in
-            writer.string(part.store)
+        writer.writeList(self.parts) { writer, part in
+            writer.writeString(part.store)
             part.partition.encode(into: &writer)
         }
-        writer.u32(CRC32.checksum(writer.bytes))
+        writer.writeU32(CRC32.checksum(writer.bytes))
         return writer.bytes
     }
 
@@ -100,16 +100,16 @@ public struct TableBaseSnapshot: Equatable, Sendable {
         let checked = Array(bytes.dropLast(4))
         var (reader, sum) = (ByteReader(checked), ByteReader(Array(bytes.suffix(4))))
         do throws(DecodingError) {
-            guard try sum.u32() == CRC32.checksum(checked), Formats.own.reads(Int(try reader.u16()))
+            guard try sum.readU32() == CRC32.checksum(checked), FormatVersions.own.canRead(Int(try reader.readU16()))
             else { return nil }
-            self.id = try reader.varint()
-            let keys = try reader.list { reader throws(DecodingError) in
-                KeyAttribute(name: try reader.block(), type: try reader.enumCase())
+            self.id = try reader.readVarint()
+            let keys = try reader.readList { reader throws(DecodingError) in
+                KeyAttribute(name: try reader.readSizedBytes(), type: try reader.readEnum())
             }
             guard let first = keys.first else { return nil }
             self.schema = KeySchema(partitionKey: first, sortKey: keys.dropFirst().first)
-            self.parts = try reader.list { reader throws(DecodingError) in
-                Part(store: try reader.string(), partition: try CheckpointedPartition(from: &reader))
+            self.parts = try reader.readList { reader throws(DecodingError) in
+                PartitionCheckpoint(store: try reader.readString(), partition: try CheckpointedPartition(from: &reader))
             }
         } catch {
             return nil

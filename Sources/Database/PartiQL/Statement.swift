@@ -59,7 +59,7 @@ public struct UpdateOrDeleteStatement: Equatable, Sendable {
     /// The attributes that the update's paths begin with.
     public var targets: [[UInt8]] = []
     public var condition: WhereCondition?
-    public var returning: Returning?
+    public var returning: ReturningClause?
 
 }
 

@@ -1,7 +1,7 @@
 /// Splits a script into statements.
 public enum StatementText {
     /// The extent of one statement, which may be unfinished.
-    public struct Extent: Equatable, Sendable {
+    public struct StatementSpan: Equatable, Sendable {
         /// Without its semicolon.
         public var range: Range<Int>
         /// A semicolon ends it; else the text does.
@@ -16,7 +16,7 @@ public enum StatementText {
 
     /// Returns the start of the next statement after whitespace and comments, or nil if there is
     /// none.
-    public static func start(in text: [UInt8], from offset: Int) -> Int? {
+    public static func findStatementStart(in text: [UInt8], from offset: Int) -> Int? {
         var offset = offset
         while offset < text.count {
             if text[offset] <= 0x20 {
@@ -35,7 +35,7 @@ public enum StatementText {
     /// Returns the extent of the statement at an offset.
     ///
     /// It tracks only quotes and comments, so it also delimits invalid statements.
-    public static func extent(of text: [UInt8], from start: Int) -> Extent {
+    public static func findStatementSpan(in text: [UInt8], from start: Int) -> StatementSpan {
         var offset = start
         var brackets = 0
         while offset < text.count {
@@ -46,15 +46,15 @@ public enum StatementText {
             let byte = text[offset]
             if "([{".utf8.contains(byte) { brackets += 1 }
             if ")]}".utf8.contains(byte) { brackets -= 1 }
-            if byte == UInt8(ascii: ";") { return Extent(range: start..<offset, isEnded: true) }
+            if byte == UInt8(ascii: ";") { return StatementSpan(range: start..<offset, isEnded: true) }
             offset += 1
             guard self.quotes.contains(byte) else { continue }
             guard let end = text[offset...].firstIndex(of: byte) else {
-                return Extent(range: start..<text.count, isEnded: false, openQuote: byte)
+                return StatementSpan(range: start..<text.count, isEnded: false, openQuote: byte)
             }
             offset = end + 1
         }
-        return Extent(range: start..<text.count, isEnded: false, openBrackets: max(0, brackets))
+        return StatementSpan(range: start..<text.count, isEnded: false, openBrackets: max(0, brackets))
     }
 
     /// Returns the end of the comment at an offset, or nil if none starts there.
@@ -80,16 +80,16 @@ public enum StatementText {
 
     static func isTableName(_ name: [UInt8]) -> Bool {
         3...255 ~= name.count
-            && name.allSatisfy { Lexer.isWord($0) && $0 != 0x24 || $0 == 0x2D || $0 == 0x2E }
+            && name.allSatisfy { Lexer.isIdentifierByte($0) && $0 != 0x24 || $0 == 0x2D || $0 == 0x2E }
     }
 
     /// A name as statements need it: in double quotes unless it is a mere word, and none of
     /// PartiQL's.
-    public static func quoted(_ name: String) -> String {
+    public static func quoteIdentifier(_ name: String) -> String {
         let bytes = Array(name.utf8)
         let isWord =
             bytes.first.map { !(0x30...0x39).contains($0) } == true
-            && bytes.allSatisfy(Lexer.isWord) && PartiQLKeywords.kind(of: bytes[...]) == nil
+            && bytes.allSatisfy(Lexer.isIdentifierByte) && PartiQLKeywords.tokenKind(of: bytes[...]) == nil
         return isWord
             ? name
             : "\""

@@ -27,17 +27,17 @@ struct ConflictingWrite {
 
 extension Partition {
     /// Returns the conflict ledger's entry for two conflicting writes.
-    func conflictRecord(
-        over key: ItemKey,
+    func makeConflictRecord(
+        for key: ItemKey,
         loser: ConflictingWrite,
         winner: ConflictingWrite,
-        _ relation: ConflictRecord.Relation,
-        _ clocks: Clocks
+        relation: ConflictRecord.CausalRelation,
+        clocks: NodeClocks
     ) -> ConflictRecord {
         let lead = { (write: ConflictingWrite) in
             // A commit time in the future predates a machine restart.
             write.committedAt.flatMap {
-                $0 <= clocks.now ? clocks.hybrid.lead(of: write.timestamp, at: $0) : nil
+                $0 <= clocks.now ? clocks.hybrid.clockSkew(of: write.timestamp, at: $0) : nil
             }
         }
         var record = ConflictRecord(
@@ -51,8 +51,8 @@ extension Partition {
             decidedBy: self.region,
             decidedAt: clocks.now,
             decidedAtWall: clocks.unskewed,
-            winnerImage: ConflictRecord.retainedImage(winner.image),
-            loserImage: ConflictRecord.retainedImage(loser.image)
+            winnerImage: ConflictRecord.sizeLimitedImage(winner.image),
+            loserImage: ConflictRecord.sizeLimitedImage(loser.image)
         )
         record.winnerTransaction = winner.transaction
         record.loserTransaction = loser.transaction

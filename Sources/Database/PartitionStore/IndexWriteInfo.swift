@@ -7,7 +7,7 @@ public import Primitives
 /// Only partitions with indexes log it; see ``Partition/indexKeyNames``.
 struct IndexWriteInfo: Equatable, Sendable {
     /// The change in one local index's entry count and size.
-    struct LocalDelta: Equatable, Sendable {
+    struct LocalIndexDelta: Equatable, Sendable {
         var items: Int
         var bytes: Int
     }
@@ -15,34 +15,34 @@ struct IndexWriteInfo: Equatable, Sendable {
     /// The index key attributes of the replaced item, or nil if there was none.
     var former: Item?
     /// One for each local index.
-    var locals: [LocalDelta] = []
+    var locals: [LocalIndexDelta] = []
     /// The item collection's size after this write, including local index entries; nil without
     /// local indexes.
     var collection: UInt64?
 
     func encode(into writer: inout ByteWriter) {
-        writer.optional(self.former) { $0.block($1.bytes) }
-        writer.varint(UInt64(self.locals.count))
+        writer.writeOptional(self.former) { $0.writeSizedBytes($1.bytes) }
+        writer.writeVarint(UInt64(self.locals.count))
         for delta in self.locals {
-            writer.signedVarint(delta.items)
-            writer.signedVarint(delta.bytes)
+            writer.writeSignedVarint(delta.items)
+            writer.writeSignedVarint(delta.bytes)
         }
-        writer.optional(self.collection) { $0.varint($1) }
+        writer.writeOptional(self.collection) { $0.writeVarint($1) }
     }
 
     init(former: Item?) { self.former = former }
 
     init(from reader: inout ByteReader) throws(DecodingError) {
-        self.former = try reader.bool() ? Item(trusted: try reader.block()) : nil
-        for _ in 0..<(try reader.count()) {
-            self.locals.append(LocalDelta(items: try reader.signedVarint(), bytes: try reader.signedVarint()))
+        self.former = try reader.readBool() ? Item(trusted: try reader.readSizedBytes()) : nil
+        for _ in 0..<(try reader.readCount()) {
+            self.locals.append(LocalIndexDelta(items: try reader.readSignedVarint(), bytes: try reader.readSignedVarint()))
         }
-        self.collection = try reader.optionalVarint()
+        self.collection = try reader.readOptionalVarint()
     }
 }
 
 /// The capacity that a write consumes in one index.
-public struct IndexUnits: Equatable, Sendable {
+public struct IndexWriteUnits: Equatable, Sendable {
     public var index: String
     public var isLocal: Bool
     public var units: Int
@@ -91,11 +91,11 @@ public struct MaintainedIndex: Equatable, Sendable {
     public internal(set) var isBackfilled: Bool
 
     func encode(into writer: inout ByteWriter) {
-        writer.varint(self.id.number)
+        writer.writeVarint(self.id.number)
         self.definition.encode(into: &writer)
-        writer.varint(self.start)
-        writer.varint(self.cursor)
-        writer.bool(self.isBackfilled)
+        writer.writeVarint(self.start)
+        writer.writeVarint(self.cursor)
+        writer.writeBool(self.isBackfilled)
     }
 
     init(id: TableID, definition: IndexDefinition, start: UInt64, isBackfilled: Bool) {
@@ -107,10 +107,10 @@ public struct MaintainedIndex: Equatable, Sendable {
     }
 
     init(from reader: inout ByteReader) throws(DecodingError) {
-        self.id = TableID(try reader.varint())
+        self.id = TableID(try reader.readVarint())
         self.definition = try IndexDefinition(from: &reader)
-        self.start = try reader.varint()
-        self.cursor = try reader.varint()
-        self.isBackfilled = try reader.bool()
+        self.start = try reader.readVarint()
+        self.cursor = try reader.readVarint()
+        self.isBackfilled = try reader.readBool()
     }
 }

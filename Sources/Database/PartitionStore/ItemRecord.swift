@@ -24,7 +24,7 @@ public struct ItemRecord: Equatable, Sendable {
     /// The encoded record.
     public let bytes: [UInt8]
 
-    public var timestamp: HybridTimestamp { self.timestamp(at: 1) }
+    public var timestamp: HybridTimestamp { self.readTimestamp(at: 1) }
 
     /// The timestamp and its causal past; allocates if other regions have written the item.
     public var version: VersionVector {
@@ -37,10 +37,10 @@ public struct ItemRecord: Equatable, Sendable {
     }
 
     /// The record's contribution to its digest bucket.
-    public var hash: UInt64 { UInt64(littleEndian: self.load(at: 1 + HybridTimestamp.encodedSize)) }
+    public var hash: UInt64 { UInt64(littleEndian: self.readInteger(at: 1 + HybridTimestamp.encodedSize)) }
 
     /// The item's size as DynamoDB counts it; zero for a tombstone.
-    public var size: Int { Int(UInt32(littleEndian: self.load(at: Self.headerSize - 4))) }
+    public var size: Int { Int(UInt32(littleEndian: self.readInteger(at: Self.headerSize - 4))) }
 
     public var isTombstone: Bool { self.hasFlag(Self.tombstoneFlag) }
 
@@ -65,12 +65,12 @@ public struct ItemRecord: Equatable, Sendable {
 
     private func hasFlag(_ flag: UInt8) -> Bool { self.bytes[0] & flag != 0 }
 
-    private func timestamp(at offset: Int) -> HybridTimestamp {
-        let time = UInt64(littleEndian: self.load(at: offset))
+    private func readTimestamp(at offset: Int) -> HybridTimestamp {
+        let time = UInt64(littleEndian: self.readInteger(at: offset))
         return HybridTimestamp(time: time, region: RegionID(self.bytes[offset + 8]))
     }
 
-    private func load<Integer: FixedWidthInteger & BitwiseCopyable>(at offset: Int) -> Integer {
+    private func readInteger<Integer: FixedWidthInteger & BitwiseCopyable>(at offset: Int) -> Integer {
         precondition(offset + MemoryLayout<Integer>.size <= self.bytes.count)
         return self.bytes.withUnsafeBytes {
             $0.loadUnaligned(fromByteOffset: offset, as: Integer.self)
@@ -78,8 +78,8 @@ public struct ItemRecord: Equatable, Sendable {
     }
 
     /// The transaction and region that wrote this version, or nil for a non-transactional write.
-    public var origin: VersionOrigin? {
-        self.transaction.map { VersionOrigin(transaction: $0, region: self.timestamp.region) }
+    public var origin: OriginatingTransaction? {
+        self.transaction.map { OriginatingTransaction(transaction: $0, region: self.timestamp.region) }
     }
 
     /// Encodes a new version, or a tombstone if `image` is nil.
@@ -90,7 +90,7 @@ public struct ItemRecord: Equatable, Sendable {
         size: Int,
         transaction: TransactionTag? = nil
     ) {
-        let hash = image.map { Self.hash(key.bytes, version.timestamp, $0) } ?? 0
+        let hash = image.map { Self.digestHash(key: key.bytes, timestamp: version.timestamp, image: $0) } ?? 0
         let hasOthers = !version.others.isEmpty
         var extra = hasOthers ? 1 + version.others.count * HybridTimestamp.encodedSize : 0
         if transaction != nil { extra += TransactionTag.encodedSize }
@@ -98,21 +98,21 @@ public struct ItemRecord: Equatable, Sendable {
         var flags = image == nil ? Self.tombstoneFlag : 0
         if hasOthers { flags |= Self.othersFlag }
         if transaction != nil { flags |= Self.transactionFlag }
-        writer.u8(flags)
+        writer.writeU8(flags)
         version.timestamp.encode(into: &writer)
-        writer.u64(hash)
-        writer.u32(UInt32(size))
-        if hasOthers { version.encodeOthers(into: &writer) }
+        writer.writeU64(hash)
+        writer.writeU32(UInt32(size))
+        if hasOthers { version.encodeOtherRegions(into: &writer) }
         transaction?.encode(into: &writer)
-        if let image { writer.raw(image) }
+        if let image { writer.writeRawBytes(image) }
         self.bytes = writer.bytes
     }
 
     /// Decodes only the item and its size, or returns nil for a tombstone.
     ///
     /// Queries use this to avoid copying the rest of the record.
-    static func item(
-        of record: UnsafeRawBufferPointer
+    static func decodeItem(
+        from record: UnsafeRawBufferPointer
     ) throws(StoreError) -> (item: Item, size: Int)? {
         guard record.count >= self.headerSize, record[0] <= self.flagsMax else {
             throw self.newerFormatError(record.first)
@@ -134,8 +134,8 @@ public struct ItemRecord: Equatable, Sendable {
         return (Item(trusted: Array(image)), Int(UInt32(littleEndian: size)))
     }
 
-    /// Decodes only the ``origin`` of an encoded record.
-    static func origin(of record: UnsafeRawBufferPointer) -> VersionOrigin? {
+    /// Decodes only the ``decodeOrigin`` of an encoded record.
+    static func decodeOrigin(from record: UnsafeRawBufferPointer) -> OriginatingTransaction? {
         guard record.count > self.headerSize, record[0] & self.transactionFlag != 0 else {
             return nil
         }
@@ -149,7 +149,7 @@ public struct ItemRecord: Equatable, Sendable {
         guard let region = try? HybridTimestamp(from: &timestamp).region,
             let transaction = try? TransactionTag(from: &tag)
         else { return nil }
-        return VersionOrigin(transaction: transaction, region: region)
+        return OriginatingTransaction(transaction: transaction, region: region)
     }
 
     /// Validates the header of an encoded record.
@@ -174,7 +174,7 @@ public struct ItemRecord: Equatable, Sendable {
                 by: HybridTimestamp.encodedSize
             ) {
                 // As ``VersionVector`` requires: ascending regions, without the record's own.
-                let region = self.timestamp(at: offset).region
+                let region = self.readTimestamp(at: offset).region
                 guard Int(region.rank) > previous, region != self.timestamp.region else {
                     return offset
                 }
@@ -202,7 +202,7 @@ public struct ItemRecord: Equatable, Sendable {
 
     /// Whether both hold the same item; neither is a tombstone.
     func hasSameImage(as other: ItemRecord) -> Bool {
-        self.withImage { own in other.withImage { ByteOrder.areEqual(own, $0) } }
+        self.withImage { own in other.withImage { ByteComparison.areEqual(own, $0) } }
     }
 
     /// Calls `body` with the packed item in place; the buffer is empty for a tombstone.
@@ -215,19 +215,19 @@ public struct ItemRecord: Equatable, Sendable {
     public var item: Item? { self.image.map { Item(trusted: $0) } }
 
     /// Returns a version's digest hash, which is the same in every region.
-    public static func hash(_ key: [UInt8], _ timestamp: HybridTimestamp, _ image: [UInt8]) -> UInt64 {
+    public static func digestHash(key: [UInt8], timestamp: HybridTimestamp, image: [UInt8]) -> UInt64 {
         let seed = timestamp.time &* 0x9E37_79B1_85EB_CA87 &+ UInt64(timestamp.region.rank)
         return XXHash64.hash(image, seed: XXHash64.hash(key, seed: seed))
     }
 
     /// Whether the stored hash is that of the stored image.
     public func hashMatches(_ key: ItemKey) -> Bool {
-        self.hash == (self.image.map { Self.hash(key.bytes, self.timestamp, $0) } ?? 0)
+        self.hash == (self.image.map { Self.digestHash(key: key.bytes, timestamp: self.timestamp, image: $0) } ?? 0)
     }
 }
 
 /// The transaction and region that wrote a version.
-public struct VersionOrigin: Equatable, Sendable {
+public struct OriginatingTransaction: Equatable, Sendable {
     public var transaction: TransactionTag
     public var region: RegionID
 }

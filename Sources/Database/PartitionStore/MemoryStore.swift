@@ -6,11 +6,11 @@ import Primitives
 /// crash discards the pending batch. With ``losesUnflushed`` it also discards commits since the
 /// last flush, like RocksDB without a WAL.
 public final class MemoryStore: ItemStore {
-    private struct Change {
+    private struct PendingWrite {
         enum Kind { case put, delete, deleteRange }
 
         var kind: Kind
-        var space: StoreSpace
+        var space: StoreKeyspace
         var key: [UInt8]
         /// The value of a put, or the end of a range.
         var operand: [UInt8] = []
@@ -18,21 +18,21 @@ public final class MemoryStore: ItemStore {
         /// Applies the change, which is spent afterward.
         mutating func apply(to table: inout SortedTable) {
             switch self.kind {
-            case .put: table.put(self.key, taking: &self.operand)
+            case .put: table.put(self.key, swappingValue: &self.operand)
             case .delete: table.remove(self.key)
-            case .deleteRange: table.removeRange(self.key, self.operand)
+            case .deleteRange: table.removeRange(from: self.key, to: self.operand)
             }
         }
     }
 
     @exclusivity(unchecked) private var tables = [SortedTable](
         repeating: SortedTable(),
-        count: Int(StoreSpace.transaction.rawValue) + 1
+        count: Int(StoreKeyspace.transaction.rawValue) + 1
     )
     /// The tables as of the last flush, which survive a crash.
     @exclusivity(unchecked) private var flushed: [SortedTable]
     @exclusivity(unchecked) private var turns: (committed: UInt64, flushed: UInt64) = (0, 0)
-    @exclusivity(unchecked) private var pending: [Change] = []
+    @exclusivity(unchecked) private var pending: [PendingWrite] = []
     @exclusivity(unchecked) private var snapshots: [(id: SnapshotID, tables: [SortedTable])] = []
     @exclusivity(unchecked) private var snapshotNext: UInt64 = 1
 
@@ -73,21 +73,21 @@ public final class MemoryStore: ItemStore {
         if self.losesUnflushed { self.flushed = self.tables }
     }
 
-    public func flushedTurn() -> UInt64 {
+    public func lastFlushedCommit() -> UInt64 {
         self.losesUnflushed ? self.turns.flushed : self.turns.committed
     }
 
     /// Changes one record at once, for a host that keeps the batch itself.
-    public func write(_ space: StoreSpace, _ key: consuming [UInt8], _ value: consuming [UInt8]?) {
+    public func writeImmediately(_ space: StoreKeyspace, key: consuming [UInt8], value: consuming [UInt8]?) {
         if var value {
-            self.tables[Int(space.rawValue)].put(key, taking: &value)
+            self.tables[Int(space.rawValue)].put(key, swappingValue: &value)
         } else {
             self.tables[Int(space.rawValue)].remove(key)
         }
     }
 
-    public func erase(_ space: StoreSpace, from: [UInt8], to: [UInt8]) {
-        self.tables[Int(space.rawValue)].removeRange(from, to)
+    public func deleteRangeImmediately(_ space: StoreKeyspace, from: [UInt8], to: [UInt8]) {
+        self.tables[Int(space.rawValue)].removeRange(from: from, to: to)
     }
 
     /// Discards the pending batch, as a process crash would.
@@ -97,7 +97,7 @@ public final class MemoryStore: ItemStore {
     }
 
     /// Discards everything that would not survive a process or machine crash.
-    public func crash() {
+    public func simulateCrash() {
         self.discardPending()
         self.snapshots = []
         guard self.losesUnflushed else { return }
@@ -113,17 +113,17 @@ public final class MemoryStore: ItemStore {
     }
 
     /// Returns the number of committed keys in a space.
-    public func count(_ space: StoreSpace) -> Int { self.tables[Int(space.rawValue)].count }
+    public func keyCount(in space: StoreKeyspace) -> Int { self.tables[Int(space.rawValue)].count }
 
     // MARK: Store
 
-    public func get(_ space: StoreSpace, _ key: [UInt8]) throws(StoreError) -> [UInt8]? {
+    public func get(_ space: StoreKeyspace, _ key: [UInt8]) throws(StoreError) -> [UInt8]? {
         if let failure = self.readFailure { throw failure }
-        return self.tables[Int(space.rawValue)].value(key)
+        return self.tables[Int(space.rawValue)].value(forKey: key)
     }
 
     public func scan(
-        _ space: StoreSpace,
+        _ space: StoreKeyspace,
         from: [UInt8],
         to: [UInt8]?,
         reverse: Bool,
@@ -134,18 +134,18 @@ public final class MemoryStore: ItemStore {
         table.scan(from: from, to: to, reverse: reverse, visit)
     }
 
-    public func put(_ space: StoreSpace, _ key: consuming [UInt8], _ value: consuming [UInt8]) {
+    public func put(_ space: StoreKeyspace, _ key: consuming [UInt8], _ value: consuming [UInt8]) {
         self.pendingBytes += key.count + value.count
-        self.pending.append(Change(kind: .put, space: space, key: key, operand: value))
+        self.pending.append(PendingWrite(kind: .put, space: space, key: key, operand: value))
     }
 
-    public func delete(_ space: StoreSpace, _ key: [UInt8]) {
-        self.pending.append(Change(kind: .delete, space: space, key: key))
+    public func delete(_ space: StoreKeyspace, _ key: [UInt8]) {
+        self.pending.append(PendingWrite(kind: .delete, space: space, key: key))
         self.pendingBytes += key.count
     }
 
-    public func deleteRange(_ space: StoreSpace, from: [UInt8], to: [UInt8]) {
-        self.pending.append(Change(kind: .deleteRange, space: space, key: from, operand: to))
+    public func deleteRange(_ space: StoreKeyspace, from: [UInt8], to: [UInt8]) {
+        self.pending.append(PendingWrite(kind: .deleteRange, space: space, key: from, operand: to))
         self.pendingBytes += from.count + to.count
     }
 
@@ -162,7 +162,7 @@ public final class MemoryStore: ItemStore {
 
     public func scan(
         snapshot: SnapshotID,
-        _ space: StoreSpace,
+        _ space: StoreKeyspace,
         from: [UInt8],
         to: [UInt8]?,
         reverse: Bool,

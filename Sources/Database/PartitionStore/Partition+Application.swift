@@ -5,7 +5,7 @@ public import Primitives
 /// The effects of an applied command that the leader must act on.
 public struct ApplyResult: Sendable {
     /// An applied batch from another region.
-    public struct Inbound: Equatable, Sendable {
+    public struct RemoteBatchInfo: Equatable, Sendable {
         public var source: RegionID
         /// The last ordinal applied from the source, or zero for a backfill chunk.
         public var ordinal: UInt64
@@ -19,7 +19,7 @@ public struct ApplyResult: Sendable {
 
     /// The running totals and commit time of the command's last local write.
     public var change: (totals: ChangeTotals, committedAt: Instant)?
-    public var inbound: Inbound?
+    public var inbound: RemoteBatchInfo?
     /// The number of entries added to the conflict ledger.
     public var conflicts = 0
 
@@ -34,21 +34,21 @@ extension Partition {
     /// - Throws: `corrupt` if the command cannot be decoded or is inconsistent with the applied
     ///   state.
     @discardableResult
-    public mutating func apply(
+    public mutating func applyLogEntry(
         _ payload: [UInt8],
         at index: UInt64,
         _ store: any Store
     ) throws(StoreError) -> ApplyResult {
         precondition(index > self.appliedIndex, "entries apply once and in order")
         var applied = ApplyResult()
-        let command = try Command(payload)
+        let command = try PartitionCommand(payload)
         let recorded = self.recorder == nil ? nil : command
         switch consume command {
         case .write(let write):
-            try self.apply(write, at: index, store)
+            try self.applyWrite(write, at: index, store)
             applied.change = (write.totals, write.committedAt)
         case .remoteBatch(let batch):
-            try self.apply(batch, store)
+            try self.applyRemoteBatch(batch, to: store)
             applied.inbound = .init(
                 source: batch.source,
                 ordinal: batch.ordinal,
@@ -62,21 +62,21 @@ extension Partition {
         case .tombstonesCollected(let keys): try self.dropTombstones(keys, at: index, store)
         case .tombstonesKept: self.keepsTombstones = true
         case .localLoss(let record):
-            self.appendConflict(record, store)
+            self.appendConflict(record, to: store)
             applied.conflicts = 1
         case .indexStarted(let id, let definition, let isAdded):
-            self.startIndex(id, definition, isAdded: isAdded, at: index)
+            self.startMaintainingIndex(id, definition: definition, isAdded: isAdded, at: index)
         case .indexMoved(let id, let upTo): self.advanceIndexCursor(id, to: upTo)
         case .indexDropped(let id): self.dropIndex(id)
-        case .indexBatch(let command): try self.apply(command, store)
+        case .indexBatch(let command): try self.applyIndexBatch(command, to: store)
         case .transaction(let command):
-            try self.apply(command, at: index, store)
+            try self.applyTransactionCommand(command, at: index, store)
             applied.change = command.writes.last.map { ($0.totals, $0.committedAt) }
             applied.conflicts = command.conflicts.count
         case .streamChanged(var command):
             if command.seals, self.bug == .openShardLost { command.keptFrom = .max }
             self.streams.apply(command, at: index, bytes: self.streamed.bytes)
-            if command.seals { self.seal(store) }
+            if command.seals { self.deleteAllExceptStreams(in: store) }
             self.dirty.insert(.streams)
         case .readerMoved(let position):
             self.readers.advance(to: position)
@@ -84,28 +84,28 @@ extension Partition {
         case .readerGone(let reader):
             self.readers.remove(reader)
             self.dirty.insert(.readers)
-        case .transfer(let command): self.apply(command, at: index, store)
-        case .inherited(let command): try self.apply(command, at: index, store)
+        case .transfer(let command): self.applyTransferCommand(command, at: index, store)
+        case .inherited(let command): try self.applyTransferBatch(command, at: index, store)
         case .archive(let command):
             self.archiving.apply(command, at: index)
             self.dirty.insert(.archiving)
-        case .sharedLog(let command): self.apply(command, store)
+        case .sharedLog(let command): self.applySharedLogCommand(command, to: store)
         }
-        if let restoreTime = Command.restoreTime(of: payload) {
-            self.archiving.observe(restoreTime)
+        if let restoreTime = PartitionCommand.restoreTime(of: payload) {
+            self.archiving.observeRestoreTime(restoreTime)
             self.dirty.insert(.archiving)
         }
         self.appliedIndex = index
         self.dirty.insert(.core)
         self.appliedThisTurn.append((index, payload))
-        if let recorded { self.recordApply(recorded, at: index, store) }
+        if let recorded { self.recordAppliedCommand(recorded, at: index, store) }
         return applied
     }
 
-    private mutating func recordApply(_ command: Command, at index: UInt64, _ store: any Store) {
+    private mutating func recordAppliedCommand(_ command: PartitionCommand, at index: UInt64, _ store: any Store) {
         // Move the recorder out, so that it can read `self` while it mutates.
         guard var recorder = self.recorder.take() else { return }
-        recorder.record(command, self, at: index, store)
+        recorder.recordCommand(command, in: self, at: index, store: store)
         self.recorder = recorder
     }
 
@@ -116,7 +116,7 @@ extension Partition {
         self.dirty.insert(.core)
     }
 
-    mutating func apply(
+    mutating func applyWrite(
         _ write: WriteCommand,
         at index: UInt64,
         _ store: any Store
@@ -126,39 +126,39 @@ extension Partition {
         }
         try self.updateStats(write.deltas, for: write.key)
         self.totals = write.totals
-        self.newest = max(self.newest, write.record.timestamp)
+        self.newestTimestamp = max(self.newestTimestamp, write.record.timestamp)
         if self.sharedLog.stage == .open {
             self.sharedLog.written = write.record.timestamp.time
             self.dirty.insert(.sharedLog)
         }
-        let key = PartitionKeys.item(self.id, write.key)
+        let key = PartitionStoreKeys.itemRecordKey(self.id, write.key)
         if write.isRemoval {
             store.delete(.item, key)
             if self.isLeading { self.pending.removals.recordRemoval(of: write.key, at: index) }
         } else {
             store.put(.item, key, write.record.bytes)
         }
-        if let part = write.stream { self.recordStreamed(part, write.key, write.record) }
+        if let part = write.stream { self.updateStreamStats(part, key: write.key, record: write.record) }
         if let part = write.index {
-            try self.applyIndexes(part, write.key, write.isRemoval ? nil : write.record, store)
+            try self.updateLocalIndexes(part, key: write.key, record: write.isRemoval ? nil : write.record, store: store)
         }
     }
 
-    private mutating func apply(_ batch: RemoteBatchCommand, _ store: any Store) throws(StoreError) {
+    private mutating func applyRemoteBatch(_ batch: RemoteBatchCommand, to store: any Store) throws(StoreError) {
         // By index, because a loop over the elements would copy each of them.
         for position in batch.winners.indices {
             let key = batch.winners[position].key
             try self.updateStats(batch.winners[position].deltas, for: key)
-            self.newest = max(self.newest, batch.winners[position].record.timestamp)
-            store.put(.item, PartitionKeys.item(self.id, key), batch.winners[position].record.bytes)
+            self.newestTimestamp = max(self.newestTimestamp, batch.winners[position].record.timestamp)
+            store.put(.item, PartitionStoreKeys.itemRecordKey(self.id, key), batch.winners[position].record.bytes)
             if let part = batch.winners[position].stream {
-                self.recordStreamed(part, key, batch.winners[position].record)
+                self.updateStreamStats(part, key: key, record: batch.winners[position].record)
             }
             if let part = batch.winners[position].index {
-                try self.applyIndexes(part, key, batch.winners[position].record, store)
+                try self.updateLocalIndexes(part, key: key, record: batch.winners[position].record, store: store)
             }
         }
-        for record in batch.conflicts { self.appendConflict(record, store) }
+        for record in batch.conflicts { self.appendConflict(record, to: store) }
         guard let cursor = batch.cursor else { return }
         self.inbound.advance(to: cursor)
         self.dirty.insert(.inbound)
@@ -171,7 +171,7 @@ extension Partition {
     ) throws(StoreError) {
         try Self.adjustCounter(&self.tombstoneCount, by: -keys.count)
         for key in keys {
-            store.delete(.item, PartitionKeys.item(self.id, key))
+            store.delete(.item, PartitionStoreKeys.itemRecordKey(self.id, key))
             if self.isLeading { self.pending.removals.recordRemoval(of: key, at: index) }
         }
     }
@@ -188,27 +188,27 @@ extension Partition {
         }
     }
 
-    mutating func appendConflict(_ record: ConflictRecord, _ store: any Store) {
-        self.ledger.entries += 1
+    mutating func appendConflict(_ record: ConflictRecord, to store: any Store) {
+        self.conflictCounts.entries += 1
         switch record.relation {
-        case .concurrent: self.ledger.concurrent += 1
-        case .skewInversion: self.ledger.skewInversions += 1
+        case .concurrent: self.conflictCounts.concurrent += 1
+        case .skewInversion: self.conflictCounts.skewInversions += 1
         }
         var writer = ByteWriter(reserving: 256)
         record.encode(into: &writer)
-        store.put(.ledger, PartitionKeys.ledger(self.id, self.ledger.entries), writer.bytes)
-        if self.ledger.entries > ConflictCounts.keptMax {
-            let oldest = self.ledger.entries - ConflictCounts.keptMax
-            store.delete(.ledger, PartitionKeys.ledger(self.id, oldest))
+        store.put(.ledger, PartitionStoreKeys.conflictKey(self.id, number: self.conflictCounts.entries), writer.bytes)
+        if self.conflictCounts.entries > ConflictCounts.keptMax {
+            let oldest = self.conflictCounts.entries - ConflictCounts.keptMax
+            store.delete(.ledger, PartitionStoreKeys.conflictKey(self.id, number: oldest))
         }
     }
 
-    mutating func updateStats(_ deltas: StatsDelta, for key: ItemKey) throws(StoreError) {
+    mutating func updateStats(_ deltas: PartitionStatsDelta, for key: ItemKey) throws(StoreError) {
         guard self.range.contains(key.bytes) else { throw .corrupt("a key of another partition") }
         try Self.adjustCounter(&self.itemCount, by: deltas.items)
         try Self.adjustCounter(&self.tombstoneCount, by: deltas.tombstones)
         try Self.adjustCounter(&self.sizeBytes, by: deltas.size)
-        self.digest.add(deltas.hash, at: self.digest.bucket(of: key.token))
+        self.digest.add(deltas.hash, toBucket: self.digest.bucket(of: key.token))
     }
 
     static func adjustCounter(_ total: inout UInt64, by delta: Int) throws(StoreError) {

@@ -90,7 +90,7 @@ public struct WriteOutcome: Equatable, Sendable {
     /// The item collection's size after the write; nil without local indexes.
     public var collectionBytes: UInt64?
     /// The capacity consumed in each index whose entry changes.
-    public var indexUnits: [IndexUnits] = []
+    public var indexUnits: [IndexWriteUnits] = []
     /// The size that the write is billed at, in a table with vector indexes.
     public internal(set) var billedBytes: Int?
     /// Whether the write is acknowledged but loses to a greater stored timestamp.
@@ -131,10 +131,10 @@ extension Partition {
     /// so a global table has nothing to replicate.
     ///
     /// - Throws: the error to return to the client.
-    public func evaluate(
+    public func evaluateWrite(
         _ write: WriteRequest,
-        _ clocks: inout Clocks,
-        _ store: any Store
+        clocks: inout NodeClocks,
+        store: any Store
     ) throws(WriteError) -> WriteEvaluation {
         if !self.pending.intents.isEmpty, let intent = self.pending.intents[write.key],
             self.bug != .writeIgnoresMark
@@ -142,7 +142,7 @@ extension Partition {
             throw .held(by: intent.transaction.id)
         }
         let plan: WritePlan
-        switch try self.planWrite(write, store) {
+        switch try self.planWrite(write, store: store) {
         case .accepted(let found): plan = found
         case .conditionFailed(let item, let timestamp, let dependsOn):
             return .conditionFailed(item: item, timestamp: timestamp, dependsOn: dependsOn)
@@ -169,30 +169,30 @@ extension Partition {
                 image: plan.new?.item.bytes,
                 size: outcome.newSize
             )
-            let loss = self.conflictRecord(
-                over: write.key,
+            let loss = self.makeConflictRecord(
+                for: write.key,
                 loser: ConflictingWrite(lost, committedAt: clocks.now),
                 winner: ConflictingWrite(record),
-                .skewInversion,
-                clocks
+                relation: .skewInversion,
+                clocks: clocks
             )
-            return .proposal(Proposal(payload: Command.localLoss(loss).encoded), outcome)
+            return .proposal(Proposal(payload: PartitionCommand.localLoss(loss).encoded), outcome)
         }
-        let version = record?.version.replaced(by: timestamp) ?? VersionVector(timestamp)
+        let version = record?.version.successor(at: timestamp) ?? VersionVector(timestamp)
         do throws(WriteError) {
-            let proposal = try self.proposal(
-                write.key,
-                version,
-                plan.new,
+            let proposal = try self.makeWriteProposal(
+                key: write.key,
+                version: version,
+                new: plan.new,
                 replacing: record,
-                clocks,
+                clocks: clocks,
                 isExpiry: write.isExpiry,
-                &outcome,
-                store
+                outcome: &outcome,
+                store: store
             )
             return .proposal(proposal, outcome)
         } catch {
-            guard let index = self.pendingIndex(causing: error, for: write.key) else { throw error }
+            guard let index = self.pendingLogIndex(causing: error, for: write.key) else { throw error }
             return .rejected(error, dependsOn: index)
         }
     }
@@ -203,16 +203,16 @@ extension Partition {
     /// from the writer's region.
     ///
     /// - Throws: the error to return to the client.
-    public func evaluate(
-        shared write: WriteRequest,
-        _ timestamp: HybridTimestamp,
+    public func evaluateMRSCWrite(
+        _ write: WriteRequest,
+        timestamp: HybridTimestamp,
         indexes: [IndexDefinition],
-        _ clocks: Clocks,
-        _ store: any Store
+        clocks: NodeClocks,
+        store: any Store
     ) throws(WriteError) -> WriteEvaluation {
         var write = write
         write.indexes = indexes
-        switch try self.planWrite(write, store) {
+        switch try self.planWrite(write, store: store) {
         case .conditionFailed(let item, let timestamp, _):
             return .conditionFailed(item: item, timestamp: timestamp, dependsOn: nil)
         // All earlier writes are committed across regions, so the error is final.
@@ -221,15 +221,15 @@ extension Partition {
             var outcome = plan.outcome
             guard plan.changesItem else { return .unchanged(outcome, dependsOn: nil) }
             outcome.timestamp = timestamp
-            let proposal = try self.proposal(
-                write.key,
-                VersionVector(timestamp),
-                plan.new,
+            let proposal = try self.makeWriteProposal(
+                key: write.key,
+                version: VersionVector(timestamp),
+                new: plan.new,
                 replacing: plan.replaced,
-                clocks,
+                clocks: clocks,
                 isExpiry: false,
-                &outcome,
-                store
+                outcome: &outcome,
+                store: store
             )
             return .proposal(proposal, outcome)
         }
@@ -237,7 +237,7 @@ extension Partition {
 
     /// Returns the index of the unapplied proposal on which a `collectionTooLarge` error depends,
     /// if any.
-    func pendingIndex(causing error: WriteError, for key: ItemKey) -> UInt64? {
+    func pendingLogIndex(causing error: WriteError, for key: ItemKey) -> UInt64? {
         guard error == .collectionTooLarge,
             let index = self.pending.collections[key.partitionPrefix]?.index,
             index > self.appliedIndex
@@ -259,7 +259,7 @@ extension Partition {
         var changesItem: Bool { self.new != nil || !(self.replaced?.isTombstone ?? true) }
     }
 
-    enum PlanResult {
+    enum WritePlanResult {
         case accepted(WritePlan)
         case conditionFailed(item: Item?, timestamp: HybridTimestamp?, dependsOn: UInt64?)
         case rejected(WriteError, dependsOn: UInt64)
@@ -268,10 +268,10 @@ extension Partition {
     /// Checks a write's condition and limits against the latest version and computes the new item.
     ///
     /// - Throws: the error to return to the client, unless it depends on an unapplied proposal.
-    func planWrite(_ write: WriteRequest, _ store: any Store) throws(WriteError) -> PlanResult {
+    func planWrite(_ write: WriteRequest, store: any Store) throws(WriteError) -> WritePlanResult {
         precondition(self.isLeading, "only a leader decides")
         precondition(self.range.contains(write.key.bytes), "a key of another partition")
-        let (record, dependsOn) = try self.readLatest(write.key, store)
+        let (record, dependsOn) = try self.readLatestForWrite(write.key, from: store)
         do throws(WriteError) {
             return try self.planWrite(write, over: record, dependsOn: dependsOn, store)
         } catch {
@@ -285,14 +285,14 @@ extension Partition {
         over record: ItemRecord?,
         dependsOn: UInt64?,
         _ store: any Store
-    ) throws(WriteError) -> PlanResult {
+    ) throws(WriteError) -> WritePlanResult {
         let old = write.needsOld ? record?.item : nil
         if case .put(let item) = write.action, self.isIndexed || write.indexes != nil {
             try self.checkIndexKeys(item, of: write.indexes, isUpdate: false)
         }
         let liveTimestamp = record.flatMap { $0.isTombstone ? nil : $0.timestamp }
         if let condition = write.condition {
-            let seen = self.bug == .conditionOnStaleCopy ? self.staleCopy(write.key, store) : old
+            let seen = self.bug == .conditionOnStaleCopy ? self.readStaleItem(write.key, from: store) : old
             guard condition.evaluate(on: seen) else {
                 return .conditionFailed(item: old, timestamp: liveTimestamp, dependsOn: dependsOn)
             }
@@ -314,7 +314,7 @@ extension Partition {
             previousTimestamp: liveTimestamp
         )
         if self.isIndexed {
-            outcome.indexUnits = self.indexUnits(write.key, from: record?.sizedItem, to: new)
+            outcome.indexUnits = self.indexWriteUnits(write.key, from: record?.sizedItem, to: new)
             outcome.billedBytes = self.billedBytes(from: record?.sizedItem, to: new)
         }
         return .accepted(
@@ -322,20 +322,20 @@ extension Partition {
         )
     }
 
-    private func readLatest(
+    private func readLatestForWrite(
         _ key: ItemKey,
-        _ store: any Store
+        from store: any Store
     ) throws(WriteError) -> (record: ItemRecord?, dependsOn: UInt64?) {
         do throws(StoreError) {
-            return try self.latestVersion(key, store)
+            return try self.latestVersion(of: key, in: store)
         } catch {
             throw .store(error)
         }
     }
 
     /// Reads the item without the overlay, to inject ``Bug/conditionOnStaleCopy``.
-    private func staleCopy(_ key: ItemKey, _ store: any Store) -> Item? {
-        (try? self.storedRecord(key, store))??.item
+    private func readStaleItem(_ key: ItemKey, from store: any Store) -> Item? {
+        (try? self.readStoredRecord(key, from: store))??.item
     }
 
     /// Returns the item after the write, with its size, or nil if no item remains.
@@ -346,10 +346,10 @@ extension Partition {
         switch write.action {
         case .delete: return nil
         case .check: return old.map { ($0, $0.size) }
-        case .put(let item): return (item, try Self.checkedSize(item))
+        case .put(let item): return (item, try Self.validatedItemSize(item))
         case .update(nil, let key):
             let item = old ?? key
-            return (item, try Self.checkedSize(item))
+            return (item, try Self.validatedItemSize(item))
         case .update(let update?, let key):
             let item: Item
             do throws(ExpressionError) {
@@ -360,25 +360,25 @@ extension Partition {
             // As in DynamoDB, an update that only removes attributes does not create an item.
             if old == nil, update.onlyRemoves { return nil }
             guard item.depth <= ItemLimits.nestingMax else { throw .itemTooDeep }
-            return (item, try Self.checkedSize(item))
+            return (item, try Self.validatedItemSize(item))
         }
     }
 
-    private static func checkedSize(_ item: Item) throws(WriteError) -> Int {
+    private static func validatedItemSize(_ item: Item) throws(WriteError) -> Int {
         let size = item.size
         guard size <= ItemLimits.itemBytesMax else { throw .itemTooLarge }
         return size
     }
 
-    private func proposal(
-        _ key: ItemKey,
-        _ version: VersionVector,
-        _ new: SizedItem?,
+    private func makeWriteProposal(
+        key: ItemKey,
+        version: VersionVector,
+        new: SizedItem?,
         replacing old: ItemRecord?,
-        _ clocks: Clocks,
+        clocks: NodeClocks,
         isExpiry: Bool,
-        _ outcome: inout WriteOutcome,
-        _ store: any Store
+        outcome: inout WriteOutcome,
+        store: any Store
     ) throws(WriteError) -> Proposal {
         let record = ItemRecord(
             key: key,
@@ -386,15 +386,15 @@ extension Partition {
             image: new?.item.bytes,
             size: new?.size ?? 0
         )
-        let kept = self.recordToStore(record)
-        let part = try self.checkedIndexInfo(key, old, kept, &outcome, store)
-        var command = self.writeCommand(
-            key,
-            record,
+        let kept = self.omitUnneededTombstone(record)
+        let part = try self.validatedIndexWriteInfo(key: key, old: old, new: kept, outcome: &outcome, store: store)
+        var command = self.makeWriteCommand(
+            key: key,
+            record: record,
             replacing: old,
-            part,
-            self.pending.totals,
-            clocks
+            indexInfo: part,
+            totals: self.pending.totals,
+            clocks: clocks
         )
         command.stream?.isExpiry = isExpiry
         if isExpiry, self.bug == .streamMissesExpiry { command.stream = nil }
@@ -403,36 +403,36 @@ extension Partition {
             changes: [.init(key: key, record: kept, replaced: old?.bytes)],
             totals: command.totals,
             streamedAt: command.stream?.at,
-            collections: Proposal.CollectionSize(key, part).map { [$0] } ?? []
+            collections: Proposal.CollectionSizeUpdate(key, part).map { [$0] } ?? []
         )
     }
 
     /// Returns `record`, or nil for a delete that needs no tombstone.
-    func recordToStore(_ record: ItemRecord) -> ItemRecord? {
+    func omitUnneededTombstone(_ record: ItemRecord) -> ItemRecord? {
         let leavesTombstone = self.descriptor.isGlobal || self.pending.keepsTombstones
         let isRemoval = record.isTombstone && (!leavesTombstone || self.bug == .tombstoneDropped)
         return isRemoval ? nil : record
     }
 
     /// Builds the log command for a new version, given the running `totals` before it.
-    func writeCommand(
-        _ key: ItemKey,
-        _ record: ItemRecord,
+    func makeWriteCommand(
+        key: ItemKey,
+        record: ItemRecord,
         replacing old: ItemRecord?,
-        _ part: IndexWriteInfo?,
-        _ totals: ChangeTotals,
-        _ clocks: Clocks
+        indexInfo part: IndexWriteInfo?,
+        totals: ChangeTotals,
+        clocks: NodeClocks
     ) -> WriteCommand {
-        let kept = self.recordToStore(record)
+        let kept = self.omitUnneededTombstone(record)
         var streamed: StreamWriteInfo?
         if !self.pending.streams.isEmpty, let shard = self.pending.streams.open {
-            streamed = self.streamInfo(in: shard, replacing: old, by: record, clocks)
+            streamed = self.makeStreamWriteInfo(in: shard, replacing: old, by: record, clocks)
         }
         return WriteCommand(
             key: key,
             isRemoval: kept == nil,
-            deltas: StatsDelta(from: old, to: kept),
-            totals: totals.adding(bytes: WriteCommand.size(key, record)),
+            deltas: PartitionStatsDelta(from: old, to: kept),
+            totals: totals.adding(bytes: WriteCommand.changeSize(key: key, record: record)),
             committedAt: clocks.now,
             record: record,
             index: part,
@@ -441,23 +441,23 @@ extension Partition {
     }
 
     /// Returns the write's index data, and rejects growth of an item collection beyond its limit.
-    func checkedIndexInfo(
-        _ key: ItemKey,
-        _ old: ItemRecord?,
-        _ new: ItemRecord?,
-        _ outcome: inout WriteOutcome,
+    func validatedIndexWriteInfo(
+        key: ItemKey,
+        old: ItemRecord?,
+        new: ItemRecord?,
+        outcome: inout WriteOutcome,
         pending: [[UInt8]: UInt64] = [:],
-        _ store: any Store
+        store: any Store
     ) throws(WriteError) -> IndexWriteInfo? {
         guard self.isIndexed else { return nil }
         do throws(StoreError) {
-            let part = try self.indexInfo(key, replacing: old, by: new, pending: pending, store)
+            let part = try self.makeIndexWriteInfo(key, replacing: old, by: new, pending: pending, store)
             outcome.collectionBytes = part?.collection
             guard let bytes = part?.collection, bytes > self.descriptor.collectionBytesMax else {
                 return part
             }
             var before = pending[key.partitionPrefix]
-            if before == nil { before = try self.collectionBytes(key.partitionPrefix, store) }
+            if before == nil { before = try self.itemCollectionSize(key.partitionPrefix, in: store) }
             guard let before, bytes > before else { return part }
         } catch {
             throw .store(error)

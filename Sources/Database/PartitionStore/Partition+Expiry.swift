@@ -34,7 +34,7 @@ public struct ExpiryRule: Sendable {
 }
 
 /// An evaluated TTL delete.
-public struct ExpiredDeletion: Equatable, Sendable {
+public struct TTLDeletion: Equatable, Sendable {
     public var proposal: Proposal
     public var timestamp: HybridTimestamp
     /// The item that was found expired.
@@ -52,7 +52,7 @@ extension Partition {
         _ store: any Store
     ) throws(StoreError) -> (keys: [ItemKey], next: ItemKey?) {
         var keys: [ItemKey] = []
-        let next = try self.eachRecord(after: after, recordsMax: recordsMax, store) { key, record in
+        let next = try self.forEachRecord(after: after, recordsMax: recordsMax, store) { key, record in
             if expiry.isExpired(record, in: self.region) { keys.append(key) }
             return true
         }
@@ -60,28 +60,28 @@ extension Partition {
     }
 
     /// Evaluates a TTL delete, or returns nil if the latest version is no longer expired.
-    public func evaluate(
-        expired key: ItemKey,
-        _ expiry: ExpiryRule,
-        _ clocks: inout Clocks,
-        _ store: any Store
-    ) throws(WriteError) -> ExpiredDeletion? {
+    public func evaluateTTLDelete(
+        of key: ItemKey,
+        rule expiry: ExpiryRule,
+        clocks: inout NodeClocks,
+        store: any Store
+    ) throws(WriteError) -> TTLDeletion? {
         let latest: ItemRecord?
         do throws(StoreError) {
             latest =
                 self.bug == .expiryOfRenewed
-                ? try self.storedRecord(key, store) : try self.latestVersion(key, store).record
+                ? try self.readStoredRecord(key, from: store) : try self.latestVersion(of: key, in: store).record
         } catch {
             throw .store(error)
         }
         guard let latest, expiry.isExpired(latest, in: self.region) else { return nil }
         var deletion = WriteRequest(put: nil, at: key)
         deletion.isExpiry = true
-        let decided = try self.evaluate(deletion, &clocks, store)
+        let decided = try self.evaluateWrite(deletion, clocks: &clocks, store: store)
         // With wall-clock timestamps the delete may lose, and would log a conflict on every sweep.
         guard case .proposal(let proposal, let outcome) = decided, let timestamp = outcome.timestamp,
             !outcome.isLost
         else { return nil }
-        return ExpiredDeletion(proposal: proposal, timestamp: timestamp, item: latest.item)
+        return TTLDeletion(proposal: proposal, timestamp: timestamp, item: latest.item)
     }
 }

@@ -3,7 +3,7 @@ import GlobalReplication
 import Primitives
 
 /// The decision on an incoming batch by the leader of a child or index partition.
-public enum BatchEvaluation: Equatable, Sendable {
+public enum IncomingBatchDecision: Equatable, Sendable {
     /// The batch is already applied.
     case duplicate
     /// The batch is proposed but not yet applied; the sender retries.
@@ -19,21 +19,21 @@ extension Partition {
     public var hasBackfill: Bool { self.fences.coverAllKeys }
 
     /// Evaluates a batch of changes for this index partition.
-    public func evaluate(
-        _ batch: IndexBatch,
-        _ store: any Store
-    ) throws(StoreError) -> BatchEvaluation {
+    public func evaluateIndexBatch(
+        _ batch: IndexUpdateBatch,
+        store: any Store
+    ) throws(StoreError) -> IncomingBatchDecision {
         precondition(self.isLeading, "only a leader decides")
         let source = batch.source.number
         var command = IndexCommand(source: source, range: batch.range, upTo: 0)
         switch batch.extent {
         case .changes(let upTo):
-            if self.fences.includes(upTo, of: source, batch.range) { return .duplicate }
-            if self.pending.fences.includes(upTo, of: source, batch.range) { return .inFlight }
+            if self.fences.hasApplied(upTo: upTo, from: source, range: batch.range) { return .duplicate }
+            if self.pending.fences.hasApplied(upTo: upTo, from: source, range: batch.range) { return .inFlight }
             command.upTo = upTo
         case .backfill:
             // Later changes have arrived, so this backfill chunk is from a former leader.
-            if self.pending.fences.includes(0, of: source, batch.range) { return .duplicate }
+            if self.pending.fences.hasApplied(upTo: 0, from: source, range: batch.range) { return .duplicate }
         }
         let ahead = self.pending.fences[source]?.ahead
         for change in batch.changes {
@@ -41,7 +41,7 @@ extension Partition {
             let key = ItemKey(trusted: change.key)
             guard self.range.contains(key.bytes) else { return .malformed }
             if let ahead, command.upTo <= ahead.progress(at: key.bytes) { continue }
-            let stored = try self.latestVersion(key, store).record
+            let stored = try self.latestVersion(of: key, in: store).record
             if case .backfill = batch.extent, let stored, change.timestamp <= stored.timestamp { continue }
             if change.image == nil, stored == nil { continue }
             if let stored, stored.timestamp == change.timestamp, change.image != nil { continue }
@@ -56,23 +56,23 @@ extension Partition {
                 )
             }
             command.entries.append(
-                .init(key: key, deltas: StatsDelta(from: stored, to: record), record: record)
+                .init(key: key, deltas: PartitionStatsDelta(from: stored, to: record), record: record)
             )
         }
-        let changes = command.entries.map { Proposal.Change(key: $0.key, record: $0.record) }
+        let changes = command.entries.map { Proposal.ItemChange(key: $0.key, record: $0.record) }
         return .proposal(
             Proposal(
-                payload: Command.indexBatch(command).encoded,
+                payload: PartitionCommand.indexBatch(command).encoded,
                 changes: changes,
                 fence: command.fence
             )
         )
     }
 
-    mutating func apply(_ command: IndexCommand, _ store: any Store) throws(StoreError) {
+    mutating func applyIndexBatch(_ command: IndexCommand, to store: any Store) throws(StoreError) {
         for entry in command.entries {
             try self.updateStats(entry.deltas, for: entry.key)
-            let key = PartitionKeys.item(self.id, entry.key)
+            let key = PartitionStoreKeys.itemRecordKey(self.id, entry.key)
             if let record = entry.record {
                 store.put(.item, key, record.bytes)
             } else {

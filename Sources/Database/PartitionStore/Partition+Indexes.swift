@@ -13,8 +13,8 @@ extension ItemRecord {
 extension Partition {
     /// Returns the key attributes of all indexes; if there are none, writes skip index maintenance.
     static func indexKeyNames(
-        _ locals: [IndexDefinition],
-        _ globals: [MaintainedIndex]
+        locals: [IndexDefinition],
+        globals: [MaintainedIndex]
     ) -> [[UInt8]] {
         let definitions = locals + globals.map(\.definition)
         var names: [[UInt8]] = []
@@ -27,8 +27,8 @@ extension Partition {
 
     mutating func refreshIndexKeyNames() {
         self.indexKeyNames = Self.indexKeyNames(
-            self.descriptor.locals,
-            self.isLeading ? self.pending.indexes : self.indexes
+            locals: self.descriptor.locals,
+            globals: self.isLeading ? self.pending.indexes : self.indexes
         )
     }
 
@@ -40,11 +40,11 @@ extension Partition {
     {
         do throws(IndexKeyError) {
             if let given {
-                for index in given { try index.check(item) }
+                for index in given { try index.validateKeys(of: item) }
             } else {
-                for index in self.pending.indexes { try index.definition.check(item) }
+                for index in self.pending.indexes { try index.definition.validateKeys(of: item) }
             }
-            for local in self.descriptor.locals { try local.check(item) }
+            for local in self.descriptor.locals { try local.validateKeys(of: item) }
         } catch {
             throw .indexKey(error, isUpdate: isUpdate)
         }
@@ -53,7 +53,7 @@ extension Partition {
     /// Returns the index data for a change, or nil if the table has no indexes.
     ///
     /// `pending` holds the item collection sizes after earlier changes of the same batch.
-    func indexInfo(
+    func makeIndexWriteInfo(
         _ key: ItemKey,
         replacing old: ItemRecord?,
         by new: ItemRecord?,
@@ -67,8 +67,8 @@ extension Partition {
         let present = new?.item
         var delta = (new?.size ?? 0) - (old?.size ?? 0)
         for local in self.descriptor.locals {
-            let (before, after) = (self.entrySize(local, former), self.entrySize(local, present))
-            let change = IndexWriteInfo.LocalDelta(
+            let (before, after) = (self.indexEntrySize(in: local, of: former), self.indexEntrySize(in: local, of: present))
+            let change = IndexWriteInfo.LocalIndexDelta(
                 items: (after == nil ? 0 : 1) - (before == nil ? 0 : 1),
                 bytes: (after ?? 0) - (before ?? 0)
             )
@@ -77,52 +77,52 @@ extension Partition {
         }
         let prefix = key.partitionPrefix
         var size = pending[prefix]
-        if size == nil { size = try self.collectionBytes(prefix, store) }
+        if size == nil { size = try self.itemCollectionSize(prefix, in: store) }
         part.collection = UInt64(max(0, Int(clamping: size ?? 0) + delta))
         return part
     }
 
     /// Returns an item collection's size, including local index entries and pending proposals.
-    public func collectionBytes(
+    public func itemCollectionSize(
         _ prefix: [UInt8],
-        _ store: any Store
+        in store: any Store
     ) throws(StoreError) -> UInt64 {
         if let pending = self.pending.collections[prefix]?.value { return pending }
-        let key = PartitionKeys.collection(self.id, prefix)
+        let key = PartitionStoreKeys.collectionSizeKey(self.id, prefix: prefix)
         guard let value = try store.get(.index, key) else { return 0 }
         var reader = ByteReader(value)
         do throws(DecodingError) {
-            return try reader.u64()
+            return try reader.readU64()
         } catch {
             throw .corrupt("the size of an item collection")
         }
     }
 
     /// Write units of each index whose entry a change makes, removes, moves or rewrites.
-    func indexUnits(_ key: ItemKey, from old: SizedItem?, to new: SizedItem?) -> [IndexUnits] {
-        var found: [IndexUnits] = []
+    func indexWriteUnits(_ key: ItemKey, from old: SizedItem?, to new: SizedItem?) -> [IndexWriteUnits] {
+        var found: [IndexWriteUnits] = []
         let schema = self.descriptor.schema
         for local in self.descriptor.locals {
             var present = new
             if let new, !local.hasEntry(for: new.item) { present = nil }
             let units = local.writeUnits(from: old, to: present, schema)
             guard units > 0 else { continue }
-            found.append(IndexUnits(index: local.name, isLocal: true, units: units))
+            found.append(IndexWriteUnits(index: local.name, isLocal: true, units: units))
         }
         for index in self.pending.indexes {
             let definition = index.definition
             guard definition.vector == nil else {
-                let share = self.vectorUnits(definition, from: old?.item, to: new?.item)
+                let share = self.vectorIndexWriteCost(definition, from: old?.item, to: new?.item)
                 if let share { found.append(share) }
                 continue
             }
             var entry: ItemKey?
-            if let new { entry = definition.globalKey(of: new.item, at: key) }
+            if let new { entry = definition.globalEntryKey(of: new.item, at: key) }
             let present = entry == nil ? nil : new
             let units = definition.writeUnits(from: old, to: present, schema)
             guard units > 0 else { continue }
-            if entry == nil, let old { entry = definition.globalKey(of: old.item, at: key) }
-            var share = IndexUnits(index: definition.name, isLocal: false, units: units)
+            if entry == nil, let old { entry = definition.globalEntryKey(of: old.item, at: key) }
+            var share = IndexWriteUnits(index: definition.name, isLocal: false, units: units)
             if let entry { share.entry = (index.id, entry.bytes) }
             found.append(share)
         }
@@ -130,29 +130,29 @@ extension Partition {
     }
 
     /// Returns the size of an item's index entry, or nil if it has none.
-    private func entrySize(_ index: IndexDefinition, _ item: Item?) -> Int? {
+    private func indexEntrySize(in index: IndexDefinition, of item: Item?) -> Int? {
         guard let item, index.hasEntry(for: item) else { return nil }
-        return index.imageSize(of: item, self.descriptor.schema)
+        return index.projectedSize(of: item, tableSchema: self.descriptor.schema)
     }
 
-    private func localEntry(
+    private func makeLocalIndexEntry(
         _ index: IndexDefinition,
-        _ position: Int,
-        _ item: Item?,
-        _ key: ItemKey
+        position: Int,
+        item: Item?,
+        key: ItemKey
     ) -> (key: [UInt8], image: Item)? {
-        guard let item, let entry = index.localKey(UInt8(position + 1), of: item, at: key)
+        guard let item, let entry = index.localEntryKey(UInt8(position + 1), of: item, at: key)
         else { return nil }
-        return (entry, index.image(of: item, self.descriptor.schema))
+        return (entry, index.projectItem(item, tableSchema: self.descriptor.schema))
     }
 
     // MARK: Applying
 
-    mutating func applyIndexes(
+    mutating func updateLocalIndexes(
         _ part: IndexWriteInfo,
-        _ key: ItemKey,
-        _ record: ItemRecord?,
-        _ store: any Store
+        key: ItemKey,
+        record: ItemRecord?,
+        store: any Store
     ) throws(StoreError) {
         guard !self.descriptor.locals.isEmpty else { return }
         guard part.locals.count == self.descriptor.locals.count else {
@@ -161,10 +161,10 @@ extension Partition {
         let item = record?.item
         for (position, local) in self.descriptor.locals.enumerated() {
             let number = UInt8(position + 1)
-            let former = part.former.flatMap { local.localKey(number, of: $0, at: key) }
-            let entry = self.localEntry(local, position, item, key)
+            let former = part.former.flatMap { local.localEntryKey(number, of: $0, at: key) }
+            let entry = self.makeLocalIndexEntry(local, position: position, item: item, key: key)
             if let former, former != entry?.key, self.bug != .localEntryLeft || entry == nil {
-                store.delete(.index, PartitionKeys.item(self.id, former))
+                store.delete(.index, PartitionStoreKeys.itemRecordKey(self.id, former))
             }
             if let entry, let record {
                 let stored = ItemRecord(
@@ -173,7 +173,7 @@ extension Partition {
                     image: entry.image.bytes,
                     size: entry.image.size
                 )
-                store.put(.index, PartitionKeys.item(self.id, entry.key), stored.bytes)
+                store.put(.index, PartitionStoreKeys.itemRecordKey(self.id, entry.key), stored.bytes)
             }
             let delta = part.locals[position]
             try Self.adjustCounter(&self.localCounts[position].items, by: delta.items)
@@ -181,19 +181,19 @@ extension Partition {
         }
         self.dirty.insert(.locals)
         guard let bytes = part.collection else { return }
-        let place = PartitionKeys.collection(self.id, key.partitionPrefix)
+        let place = PartitionStoreKeys.collectionSizeKey(self.id, prefix: key.partitionPrefix)
         if bytes == 0 {
             store.delete(.index, place)
         } else {
             var writer = ByteWriter(reserving: 8)
-            writer.u64(bytes)
+            writer.writeU64(bytes)
             store.put(.index, place, writer.bytes)
         }
     }
 
-    mutating func startIndex(
+    mutating func startMaintainingIndex(
         _ id: TableID,
-        _ definition: IndexDefinition,
+        definition: IndexDefinition,
         isAdded: Bool,
         at index: UInt64
     ) {
@@ -229,25 +229,25 @@ extension Partition {
     // MARK: Commands
 
     /// Returns a proposal to start maintaining a global index.
-    public func proposal(
-        starting id: TableID,
-        _ definition: IndexDefinition,
+    public func makeStartIndexProposal(
+        _ id: TableID,
+        definition: IndexDefinition,
         isAdded: Bool
     ) -> Proposal {
         let started = MaintainedIndex(id: id, definition: definition, start: 0, isBackfilled: false)
         return Proposal(
-            payload: Command.indexStarted(id, definition, isAdded: isAdded).encoded,
+            payload: PartitionCommand.indexStarted(id, definition, isAdded: isAdded).encoded,
             startedIndex: started
         )
     }
 
     /// Returns a proposal that advances an index's cursor and records it as backfilled.
-    public func proposal(movingIndex id: TableID, to index: UInt64) -> Proposal {
-        Proposal(payload: Command.indexMoved(id, upTo: index).encoded)
+    public func makeIndexCursorProposal(for id: TableID, upTo index: UInt64) -> Proposal {
+        Proposal(payload: PartitionCommand.indexMoved(id, upTo: index).encoded)
     }
 
-    public func proposal(droppingIndex id: TableID) -> Proposal {
-        Proposal(payload: Command.indexDropped(id).encoded, droppedIndex: id)
+    public func makeDropIndexProposal(_ id: TableID) -> Proposal {
+        Proposal(payload: PartitionCommand.indexDropped(id).encoded, droppedIndex: id)
     }
 
     /// Whether the index is maintained, counting pending proposals.
@@ -268,7 +268,7 @@ extension IndexDefinition {
         if let new { after = self.writeUnits(of: new, table) }
         guard let old else { return after }
         if let new, self.hasSameKey(old.item, new.item) {
-            return self.hasSameImage(old.item, new.item)
+            return self.hasSameProjection(old.item, new.item)
                 ? 0 : max(self.writeUnits(of: old, table), after)
         }
         return self.hasEntry(for: old.item) ? self.writeUnits(of: old, table) + after : after
@@ -276,7 +276,7 @@ extension IndexDefinition {
 
     /// Returns one unit per KB of the entry, which is never larger than its item.
     private func writeUnits(of version: SizedItem, _ table: KeySchema) -> Int {
-        version.size <= 1_024 ? 1 : (self.imageSize(of: version.item, table) + 1_023) / 1_024
+        version.size <= 1_024 ? 1 : (self.projectedSize(of: version.item, tableSchema: table) + 1_023) / 1_024
     }
 }
 
@@ -292,7 +292,7 @@ extension Partition {
     ///
     /// The store must have committed ``MaintainedIndex/start``, so that any change the scan misses
     /// is in the log after it.
-    public func indexBackfill(
+    public func readIndexBackfillChunk(
         _ definition: IndexDefinition,
         after: ItemKey?,
         bytesMax: Int,
@@ -301,12 +301,12 @@ extension Partition {
     ) throws(StoreError) -> IndexBackfillChunk {
         var changes: [IndexChange] = []
         var bytes = 0
-        let next = try self.eachRecord(after: after, recordsMax: recordsMax, store) { key, record in
-            if let item = record.item, let entry = definition.globalKey(of: item, at: key) {
+        let next = try self.forEachRecord(after: after, recordsMax: recordsMax, store) { key, record in
+            if let item = record.item, let entry = definition.globalEntryKey(of: item, at: key) {
                 let change = IndexChange(
                     key: entry.bytes,
                     timestamp: record.timestamp,
-                    image: definition.image(of: item, self.descriptor.schema).bytes
+                    image: definition.projectItem(item, tableSchema: self.descriptor.schema).bytes
                 )
                 bytes += change.size
                 changes.append(change)
@@ -319,17 +319,17 @@ extension Partition {
     /// Computes the entry count and digest sum that a caught-up index should have for these items.
     ///
     /// This scans the partition and is meant for verification.
-    public func expectedEntries(
+    public func expectedIndexDigest(
         of definition: IndexDefinition,
-        _ store: any Store
+        in store: any Store
     ) throws(StoreError) -> (count: UInt64, sum: UInt64) {
         var count: UInt64 = 0
         var sum: UInt64 = 0
-        try self.eachRecord(store) { key, record in
-            if let item = record.item, let entry = definition.globalKey(of: item, at: key) {
-                let image = definition.image(of: item, self.descriptor.schema).bytes
+        try self.forEachRecord(store) { key, record in
+            if let item = record.item, let entry = definition.globalEntryKey(of: item, at: key) {
+                let image = definition.projectItem(item, tableSchema: self.descriptor.schema).bytes
                 count += 1
-                sum &+= ItemRecord.hash(entry.bytes, record.timestamp, image)
+                sum &+= ItemRecord.digestHash(key: entry.bytes, timestamp: record.timestamp, image: image)
             }
             return true
         }
@@ -346,12 +346,12 @@ extension Partition {
         var wanted: [[UInt8]: UInt64] = [:]
         var sizes: [[UInt8]: UInt64] = [:]
         var counts = self.descriptor.locals.map { _ in LocalIndexCounts() }
-        try self.eachRecord(store) { key, record in
+        try self.forEachRecord(store) { key, record in
             guard let item = record.item else { return true }
             var bytes = UInt64(record.size)
             for (position, local) in self.descriptor.locals.enumerated() {
-                guard let entry = self.localEntry(local, position, item, key) else { continue }
-                wanted[entry.key] = ItemRecord.hash(entry.key, record.timestamp, entry.image.bytes)
+                guard let entry = self.makeLocalIndexEntry(local, position: position, item: item, key: key) else { continue }
+                wanted[entry.key] = ItemRecord.digestHash(key: entry.key, timestamp: record.timestamp, image: entry.image.bytes)
                 counts[position].items += 1
                 counts[position].bytes += UInt64(entry.image.size)
                 bytes += UInt64(entry.image.size)
@@ -360,12 +360,12 @@ extension Partition {
             return true
         }
         var wrong: [String] = []
-        let (from, to) = (PartitionKeys.prefix(self.id), PartitionKeys.end(self.id))
+        let (from, to) = (PartitionStoreKeys.prefix(self.id), PartitionStoreKeys.upperBound(of: self.id))
         try store.forEach(.index, from: from, to: to) { (key, value) throws(StoreError) in
             let place = Array(UnsafeRawBufferPointer(rebasing: key[8...]))
             if place[0] == 0 {
                 var reader = ByteReader(Array(value))
-                let bytes = try? reader.u64()
+                let bytes = try? reader.readU64()
                 if sizes.removeValue(forKey: Array(place[1...])) != bytes {
                     wrong.append("the size of an item collection")
                 }

@@ -9,27 +9,27 @@ extension Partition {
     /// The items form one remote batch, so they are not replicated; a region that joins later gets
     /// them by backfill. Returns nil once a client has written here, so that a late chunk cannot
     /// overwrite that write.
-    public func evaluate(
-        loading items: [(key: ItemKey, item: Item)],
-        _ clocks: inout Clocks,
-        _ store: any Store
+    public func evaluateBulkLoad(
+        _ items: [(key: ItemKey, item: Item)],
+        clocks: inout NodeClocks,
+        store: any Store
     ) throws(StoreError) -> Proposal? {
         precondition(self.isLeading, "only a leader decides")
         guard self.pending.totals.changes == 0 || self.bug == .lateLoadOverwrites else {
             return nil
         }
-        var winners: [RemoteBatchCommand.Winner] = []
+        var winners: [RemoteBatchCommand.WinningWrite] = []
         winners.reserveCapacity(items.count)
         var collections: [[UInt8]: UInt64] = [:]
         for (key, item) in items {
-            let stored = try self.latestVersion(key, store).record
+            let stored = try self.latestVersion(of: key, in: store).record
             let record = ItemRecord(
                 key: key,
                 version: VersionVector(clocks.nextTimestamp()),
                 image: item.bytes,
                 size: item.size
             )
-            let part = try self.indexInfo(
+            let part = try self.makeIndexWriteInfo(
                 key,
                 replacing: stored,
                 by: record,
@@ -37,7 +37,7 @@ extension Partition {
                 store
             )
             if let bytes = part?.collection { collections[key.partitionPrefix] = bytes }
-            let deltas = StatsDelta(from: stored, to: record)
+            let deltas = PartitionStatsDelta(from: stored, to: record)
             winners.append(.init(key: key, deltas: deltas, record: record, index: part))
         }
         let command = RemoteBatchCommand(
@@ -51,7 +51,7 @@ extension Partition {
         return Proposal(
             payload: command.encoded,
             changes: winners.map { .init(key: $0.key, record: $0.record) },
-            collections: winners.compactMap { Proposal.CollectionSize($0.key, $0.index) }
+            collections: winners.compactMap { Proposal.CollectionSizeUpdate($0.key, $0.index) }
         )
     }
 }

@@ -11,57 +11,57 @@ extension Partition {
             store.put(.meta, self.coreKey, self.encodedCore)
         }
         if self.dirty.contains(.outbound) {
-            self.persist(.outbound, store) { $0.list(self.outbound) { $1.encode(into: &$0) } }
+            self.putMetadataRecord(.outbound, into: store) { $0.writeList(self.outbound) { $1.encode(into: &$0) } }
         }
         if self.dirty.contains(.inbound) {
             var writer = ByteWriter(reserving: 8 + 40 * self.inbound.entries.count)
             self.inbound.encode(into: &writer)
             store.put(.meta, self.inboundKey, writer.bytes)
         }
-        if self.dirty.contains(.streams) { self.persist(.streams, store, self.streams.encode) }
-        if self.dirty.contains(.readers) { self.persist(.readers, store, self.readers.encode) }
+        if self.dirty.contains(.streams) { self.putMetadataRecord(.streams, into: store, self.streams.encode) }
+        if self.dirty.contains(.readers) { self.putMetadataRecord(.readers, into: store, self.readers.encode) }
         if self.dirty.contains(.repartition) {
-            self.persist(.repartition, store) { self.encodeRepartition(into: &$0) }
+            self.putMetadataRecord(.repartition, into: store) { self.encodeRepartitionState(into: &$0) }
         }
         if self.dirty.contains(.archiving) {
             // Include the range, because a checkpoint is read without a catalog.
-            self.persist(.archiving, store) { writer in
+            self.putMetadataRecord(.archiving, into: store) { writer in
                 self.range.encode(into: &writer)
                 self.archiving.encode(into: &writer)
             }
         }
         if self.dirty.contains(.sharedLog) {
-            self.persist(.sharedLog, store) { self.sharedLog.encode(into: &$0) }
+            self.putMetadataRecord(.sharedLog, into: store) { self.sharedLog.encode(into: &$0) }
         }
         if self.dirty.contains(.indexes) {
-            self.persist(.indexes, store) { $0.list(self.indexes) { $1.encode(into: &$0) } }
+            self.putMetadataRecord(.indexes, into: store) { $0.writeList(self.indexes) { $1.encode(into: &$0) } }
         }
         if self.dirty.contains(.locals) {
-            self.persist(.locals, store) { self.encodeLocalCounts(into: &$0) }
+            self.putMetadataRecord(.locals, into: store) { self.encodeLocalIndexCounts(into: &$0) }
         }
-        if self.dirty.contains(.fences) { self.persist(.fences, store, self.fences.encode) }
-        while let (bucket, sum) = self.digest.takeDirty() {
+        if self.dirty.contains(.fences) { self.putMetadataRecord(.fences, into: store, self.fences.encode) }
+        while let (bucket, sum) = self.digest.popDirtyBucket() {
             let bytes = withUnsafeBytes(of: sum.littleEndian) { Array($0) }
-            store.put(.meta, PartitionKeys.meta(self.id, .digest, bucket), bytes)
+            store.put(.meta, PartitionStoreKeys.metadataKey(self.id, kind: .digest, offset: bucket), bytes)
         }
         self.dirty = []
     }
 
     @inline(__always)
-    private func persist(
-        _ kind: PartitionKeys.Kind,
-        _ store: any Store,
+    private func putMetadataRecord(
+        _ kind: PartitionStoreKeys.MetadataKind,
+        into store: any Store,
         _ encode: (inout ByteWriter) -> Void
     ) {
         var writer = ByteWriter(reserving: 128)
         encode(&writer)
-        store.put(.meta, PartitionKeys.meta(self.id, kind), writer.bytes)
+        store.put(.meta, PartitionStoreKeys.metadataKey(self.id, kind: kind), writer.bytes)
     }
 
     /// Loads a partition from the store, or returns an empty one if the store has no records of it.
     ///
     /// - Throws: `corrupt` if its metadata cannot be decoded.
-    public static func restored(
+    public static func load(
         id: PartitionID,
         descriptor: TableDescriptor,
         range: KeyRange,
@@ -79,17 +79,17 @@ extension Partition {
         var records: [(kind: UInt8, value: [UInt8])] = []
         try store.scan(
             .meta,
-            from: PartitionKeys.prefix(id),
-            to: PartitionKeys.end(id),
+            from: PartitionStoreKeys.prefix(id),
+            to: PartitionStoreKeys.upperBound(of: id),
             reverse: false
         ) { key, value in
-            guard key.count == 9, key[8] < PartitionKeys.firstForeignKind else { return false }
+            guard key.count == 9, key[8] < PartitionStoreKeys.firstForeignKind else { return false }
             records.append((key[8], Array(value)))
             return true
         }
         for (kind, value) in records {
             do throws(DecodingError) {
-                try partition.restore(kind, value)
+                try partition.decodeMetadataRecord(kind: kind, value: value)
             } catch {
                 throw .corrupt("record \(kind) of partition \(id.number)")
             }
@@ -103,94 +103,94 @@ extension Partition {
         return partition
     }
 
-    private mutating func restore(_ kind: UInt8, _ value: [UInt8]) throws(DecodingError) {
+    private mutating func decodeMetadataRecord(kind: UInt8, value: [UInt8]) throws(DecodingError) {
         var reader = ByteReader(value)
-        switch PartitionKeys.Kind(rawValue: kind) {
-        case .core: try self.restoreCore(from: &reader)
-        case .outbound: self.outbound = try reader.list(OutboundCursor.init(from:))
+        switch PartitionStoreKeys.MetadataKind(rawValue: kind) {
+        case .core: try self.decodeCoreMetadata(from: &reader)
+        case .outbound: self.outbound = try reader.readList(OutboundCursor.init(from:))
         case .inbound: self.inbound = try InboundCursors(from: &reader)
         case .indexes:
-            self.indexes = try reader.list(MaintainedIndex.init(from:))
+            self.indexes = try reader.readList(MaintainedIndex.init(from:))
             self.refreshIndexKeyNames()
-        case .locals: try self.restoreLocalCounts(from: &reader)
-        case .fences: self.fences = try IndexFences(from: &reader)
+        case .locals: try self.decodeLocalIndexCounts(from: &reader)
+        case .fences: self.fences = try IndexSourceWatermarks(from: &reader)
         case .streams: self.streams = try StreamShards(from: &reader)
-        case .readers: self.readers = try ReaderCheckpoints(from: &reader)
-        case .repartition: try self.restoreRepartition(from: &reader)
+        case .readers: self.readers = try StreamReaderCheckpoints(from: &reader)
+        case .repartition: try self.decodeRepartitionState(from: &reader)
         case .archiving:
             _ = try KeyRange(from: &reader)
             self.archiving = try PartitionArchiveState(from: &reader)
         case .sharedLog: self.sharedLog = try SharedLog(from: &reader)
         case .digest, nil:
-            guard kind >= PartitionKeys.Kind.digest.rawValue else {
+            guard kind >= PartitionStoreKeys.MetadataKind.digest.rawValue else {
                 throw DecodingError(offset: 0)
             }
-            let bucket = Int(kind - PartitionKeys.Kind.digest.rawValue)
-            self.digest.restore(try reader.u64(), at: bucket)
+            let bucket = Int(kind - PartitionStoreKeys.MetadataKind.digest.rawValue)
+            self.digest.setSum(try reader.readU64(), ofBucket: bucket)
         }
         guard reader.isAtEnd else { throw DecodingError(offset: reader.offset) }
     }
 
-    private func encodeLocalCounts(into writer: inout ByteWriter) {
-        writer.varint(UInt64(self.localCounts.count))
+    private func encodeLocalIndexCounts(into writer: inout ByteWriter) {
+        writer.writeVarint(UInt64(self.localCounts.count))
         for counts in self.localCounts {
-            writer.varint(counts.items)
-            writer.varint(counts.bytes)
+            writer.writeVarint(counts.items)
+            writer.writeVarint(counts.bytes)
         }
     }
 
-    private mutating func restoreLocalCounts(from reader: inout ByteReader) throws(DecodingError) {
-        guard try reader.count() == self.localCounts.count else {
+    private mutating func decodeLocalIndexCounts(from reader: inout ByteReader) throws(DecodingError) {
+        guard try reader.readCount() == self.localCounts.count else {
             throw DecodingError(offset: reader.offset)
         }
         for position in self.localCounts.indices {
-            self.localCounts[position].items = try reader.varint()
-            self.localCounts[position].bytes = try reader.varint()
+            self.localCounts[position].items = try reader.readVarint()
+            self.localCounts[position].bytes = try reader.readVarint()
         }
     }
 
-    private func encodeRepartition(into writer: inout ByteWriter) {
-        writer.u8(self.stage.rawValue)
-        writer.optional(self.transfer) { $1.encode(into: &$0) }
-        writer.list(self.parentTransfers) { $1.encode(into: &$0) }
+    private func encodeRepartitionState(into writer: inout ByteWriter) {
+        writer.writeU8(self.stage.rawValue)
+        writer.writeOptional(self.transfer) { $1.encode(into: &$0) }
+        writer.writeList(self.parentTransfers) { $1.encode(into: &$0) }
     }
 
-    private mutating func restoreRepartition(from reader: inout ByteReader) throws(DecodingError) {
-        guard let stage = Stage(rawValue: try reader.u8()) else { throw DecodingError(offset: 0) }
+    private mutating func decodeRepartitionState(from reader: inout ByteReader) throws(DecodingError) {
+        guard let stage = LifecycleStage(rawValue: try reader.readU8()) else { throw DecodingError(offset: 0) }
         self.stage = stage
-        self.transfer = try reader.bool() ? try OutboundTransfer(from: &reader) : nil
-        for _ in 0..<(try reader.count()) { self.parentTransfers.append(try ParentTransferProgress(from: &reader)) }
+        self.transfer = try reader.readBool() ? try ParentToChildTransfer(from: &reader) : nil
+        for _ in 0..<(try reader.readCount()) { self.parentTransfers.append(try ParentTransferProgress(from: &reader)) }
     }
 
     private var encodedCore: [UInt8] {
         var writer = ByteWriter(reserving: 64)
-        writer.varint(self.appliedIndex)
-        writer.varint(self.itemCount)
-        writer.varint(self.sizeBytes)
-        writer.varint(self.tombstoneCount)
+        writer.writeVarint(self.appliedIndex)
+        writer.writeVarint(self.itemCount)
+        writer.writeVarint(self.sizeBytes)
+        writer.writeVarint(self.tombstoneCount)
         self.totals.encode(into: &writer)
-        writer.varint(self.ledger.entries)
-        writer.varint(self.ledger.concurrent)
-        writer.varint(self.ledger.skewInversions)
-        self.newest.encode(into: &writer)
-        writer.bool(self.keepsTombstones)
-        writer.varint(self.streamed.bytes)
-        writer.varint(self.streamed.at.nanoseconds)
+        writer.writeVarint(self.conflictCounts.entries)
+        writer.writeVarint(self.conflictCounts.concurrent)
+        writer.writeVarint(self.conflictCounts.skewInversions)
+        self.newestTimestamp.encode(into: &writer)
+        writer.writeBool(self.keepsTombstones)
+        writer.writeVarint(self.streamed.bytes)
+        writer.writeVarint(self.streamed.at.nanoseconds)
         return writer.bytes
     }
 
-    private mutating func restoreCore(from reader: inout ByteReader) throws(DecodingError) {
-        self.appliedIndex = try reader.varint()
-        self.itemCount = try reader.varint()
-        self.sizeBytes = try reader.varint()
-        self.tombstoneCount = try reader.varint()
+    private mutating func decodeCoreMetadata(from reader: inout ByteReader) throws(DecodingError) {
+        self.appliedIndex = try reader.readVarint()
+        self.itemCount = try reader.readVarint()
+        self.sizeBytes = try reader.readVarint()
+        self.tombstoneCount = try reader.readVarint()
         self.totals = try ChangeTotals(from: &reader)
-        self.ledger.entries = try reader.varint()
-        self.ledger.concurrent = try reader.varint()
-        self.ledger.skewInversions = try reader.varint()
-        self.newest = try HybridTimestamp(from: &reader)
-        self.keepsTombstones = try reader.bool()
-        self.streamed.bytes = try reader.varint()
-        self.streamed.at = WallTime(nanoseconds: try reader.varint())
+        self.conflictCounts.entries = try reader.readVarint()
+        self.conflictCounts.concurrent = try reader.readVarint()
+        self.conflictCounts.skewInversions = try reader.readVarint()
+        self.newestTimestamp = try HybridTimestamp(from: &reader)
+        self.keepsTombstones = try reader.readBool()
+        self.streamed.bytes = try reader.readVarint()
+        self.streamed.at = WallTime(nanoseconds: try reader.readVarint())
     }
 }

@@ -19,8 +19,8 @@ public struct RangeRead: Sendable {
     public var projection: ProjectionExpression?
     /// Only the counts are wanted.
     public var countsOnly = false
-    /// ``Space/index`` for entries of a local index.
-    public var space = StoreSpace.item
+    /// The keyspace to read, which is `index` for entries of a local index.
+    public var space = StoreKeyspace.item
     /// Whether to fetch the base item of each local index entry, for unprojected attributes.
     public var fetchesItems = false
 
@@ -34,9 +34,9 @@ public struct RangeRead: Sendable {
 }
 
 /// The result of a ``RangeRead``.
-public struct Page: Equatable, Sendable {
+public struct RangeReadPage: Equatable, Sendable {
     /// Why the page ends where it does.
-    public enum End: Equatable, Sendable {
+    public enum EndReason: Equatable, Sendable {
         /// The range has no more records.
         case exhausted
         /// A limit was reached; more records may follow ``Page/last`` even if the page is empty.
@@ -51,19 +51,19 @@ public struct Page: Equatable, Sendable {
     /// The total size of the scanned items.
     public var scannedBytes = 0
     /// The origins of the matching items that transactions wrote.
-    public var origins: [VersionOrigin] = []
+    public var origins: [OriginatingTransaction] = []
     /// The 4 KB blocks read to fetch the base items of local index entries.
     public var fetchedBlocks = 0
     /// The last key scanned, which may be a tombstone's, or nil at the end.
     public var last: ItemKey?
-    public var end = End.exhausted
+    public var end = EndReason.exhausted
 }
 
 extension Partition {
 
     /// Reads an item's committed version or tombstone from the store, bypassing the overlay.
-    public func storedRecord(_ key: ItemKey, _ store: any Store) throws(StoreError) -> ItemRecord? {
-        guard let value = try store.get(.item, PartitionKeys.item(self.id, key)) else {
+    public func readStoredRecord(_ key: ItemKey, from store: any Store) throws(StoreError) -> ItemRecord? {
+        guard let value = try store.get(.item, PartitionStoreKeys.itemRecordKey(self.id, key)) else {
             return nil
         }
         return try ItemRecord(value)
@@ -73,23 +73,23 @@ extension Partition {
     ///
     /// - Returns: the key to resume after, or nil at the end.
     @discardableResult
-    func eachRecord(
+    func forEachRecord(
         of keys: KeyRange? = nil,
         after: ItemKey? = nil,
         recordsMax: Int = .max,
         _ store: any Store,
         hasRoom: (ItemKey, ItemRecord) -> Bool
     ) throws(StoreError) -> ItemKey? {
-        let from = PartitionKeys.item(
+        let from = PartitionStoreKeys.itemRecordKey(
             self.id,
             after.map { $0.bytes + [0] } ?? keys?.start.bytes ?? []
         )
         let to =
-            keys?.end.map { PartitionKeys.item(self.id, $0.bytes) } ?? PartitionKeys.end(self.id)
+            keys?.end.map { PartitionStoreKeys.itemRecordKey(self.id, $0.bytes) } ?? PartitionStoreKeys.upperBound(of: self.id)
         var next: ItemKey?
         var records = 0
         try store.forEach(.item, from: from, to: to) { (stored, value) throws(StoreError) in
-            let key = PartitionKeys.itemKey(stored)
+            let key = PartitionStoreKeys.extractItemKey(from: stored)
             records += 1
             if hasRoom(key, try ItemRecord(value)), records < recordsMax { return true }
             next = key
@@ -99,12 +99,12 @@ extension Partition {
     }
 
     /// Reads a page, in bounded work.
-    public func readPage(_ read: RangeRead, _ store: any Store) throws(StoreError) -> Page {
+    public func readPage(_ read: RangeRead, from store: any Store) throws(StoreError) -> RangeReadPage {
         var reader = PageReader(read, self.id, self.descriptor.schema, store)
         let (from, to) = reader.storedBounds
-        guard ByteOrder.isLess(from, to), read.itemsMax > 0 else { return Page() }
+        guard ByteComparison.isLess(from, to), read.itemsMax > 0 else { return RangeReadPage() }
         try store.scan(read.space, from: from, to: to, reverse: read.reverse) { key, value in
-            reader.visit(key, value)
+            reader.visitRecord(key: key, value: value)
         }
         if let failure = reader.failure { throw failure }
         precondition(reader.page.scannedCount <= read.itemsMax, "a page stops at its item limit")
@@ -115,7 +115,7 @@ extension Partition {
 /// Accumulates a page during a store scan.
 private struct PageReader {
     let read: RangeRead
-    var page = Page()
+    var page = RangeReadPage()
     var failure: StoreError?
     private var records = 0
     private let id: PartitionID
@@ -130,20 +130,20 @@ private struct PageReader {
     }
 
     var storedBounds: (from: [UInt8], to: [UInt8]) {
-        var from = PartitionKeys.item(self.id, self.read.bounds.from)
-        var to = PartitionKeys.item(self.id, self.read.bounds.to)
+        var from = PartitionStoreKeys.itemRecordKey(self.id, self.read.bounds.from)
+        var to = PartitionStoreKeys.itemRecordKey(self.id, self.read.bounds.to)
         if let after = self.read.after {
-            let key = PartitionKeys.item(self.id, after)
+            let key = PartitionStoreKeys.itemRecordKey(self.id, after)
             if self.read.reverse {
-                if ByteOrder.isLess(key, to) { to = key }
-            } else if !ByteOrder.isLess(key, from) {
+                if ByteComparison.isLess(key, to) { to = key }
+            } else if !ByteComparison.isLess(key, from) {
                 from = key + [0]
             }
         }
         return (from, to)
     }
 
-    mutating func visit(_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Bool {
+    mutating func visitRecord(key: UnsafeRawBufferPointer, value: UnsafeRawBufferPointer) -> Bool {
         do throws(StoreError) {
             try self.addRecord(value)
         } catch {
@@ -157,18 +157,18 @@ private struct PageReader {
                 || self.records >= self.read.recordsMax
         else { return true }
         self.page.end = .limit
-        self.page.last = PartitionKeys.itemKey(key)
+        self.page.last = PartitionStoreKeys.extractItemKey(from: key)
         return false
     }
 
     private mutating func addRecord(_ value: UnsafeRawBufferPointer) throws(StoreError) {
-        guard case (var item, let size)? = try ItemRecord.item(of: value) else { return }
+        guard case (var item, let size)? = try ItemRecord.decodeItem(from: value) else { return }
         if self.read.fetchesItems { item = try self.fetchBaseItem(of: item) }
         self.page.scannedCount += 1
         self.page.scannedBytes += size
         if let filter = self.read.filter, !filter.evaluate(on: item) { return }
         self.page.count += 1
-        if let origin = ItemRecord.origin(of: value) { self.page.origins.append(origin) }
+        if let origin = ItemRecord.decodeOrigin(from: value) { self.page.origins.append(origin) }
         guard !self.read.countsOnly else { return }
         self.page.items.append(self.read.projection?.apply(to: item) ?? item)
     }
@@ -178,7 +178,7 @@ private struct PageReader {
         guard let key = try? ItemKey(self.schema, from: entry) else {
             throw .corrupt("an entry of a local index without the item's key")
         }
-        guard let value = try self.store.get(.item, PartitionKeys.item(self.id, key)) else {
+        guard let value = try self.store.get(.item, PartitionStoreKeys.itemRecordKey(self.id, key)) else {
             throw StoreError.corrupt("an entry of a local index without an item")
         }
         let record = try ItemRecord(value)

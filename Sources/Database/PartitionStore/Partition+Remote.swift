@@ -38,7 +38,7 @@ public struct ReplicatedWriteCost: Equatable, Sendable {
     public var key: ItemKey
     /// The larger of the old and new item sizes.
     public var bytes: Int
-    public var indexes: [IndexUnits] = []
+    public var indexes: [IndexWriteUnits] = []
 }
 
 extension Partition {
@@ -51,18 +51,18 @@ extension Partition {
     ///
     /// The clock observes the incoming timestamps. The batch is cut after the change that exhausts
     /// `unitsMax` write units.
-    public func evaluate(
+    public func evaluateRemoteBatch(
         _ batch: ChangeBatch,
         unitsMax: Int = .max,
-        _ clocks: inout Clocks,
-        _ store: any Store
+        clocks: inout NodeClocks,
+        store: any Store
     ) throws(StoreError) -> RemoteBatchEvaluation {
         precondition(self.isLeading, "only a leader decides")
-        let have = self.inbound.ordinal(source: batch.source, epoch: batch.epoch)
+        let have = self.inbound.lastReceivedOrdinal(source: batch.source, epoch: batch.epoch)
         var ordinal: UInt64 = 0
         switch batch.extent {
         case .following(let previous, let upTo):
-            let verdict = self.pending.inbound.verdict(
+            let verdict = self.pending.inbound.classifyBatch(
                 source: batch.source,
                 epoch: batch.epoch,
                 previous: previous,
@@ -92,8 +92,8 @@ extension Partition {
             unitsMax: unitsMax,
             clocks: clocks
         )
-        builder.reserve(batch.changes.count)
-        guard try self.resolveBatch(batch, &builder, &clocks, store) else { return .malformed }
+        builder.reserveCapacity(batch.changes.count)
+        guard try self.resolveBatchConflicts(batch, builder: &builder, clocks: &clocks, store: store) else { return .malformed }
         precondition(builder.command.ordinal <= ordinal, "the cursor stays within the batch")
         precondition(builder.counts.won == builder.changes.count, "every winner is proposed")
         precondition(
@@ -113,23 +113,23 @@ extension Partition {
     }
 
     /// Returns the key of the batch's first change that is in this partition and not yet resolved.
-    public func firstUnresolvedKey(of batch: ChangeBatch) -> ItemKey? {
+    public func firstUnprocessedKey(of batch: ChangeBatch) -> ItemKey? {
         let decided = self.pending.inbound[batch.source, batch.epoch]
         return batch.changes.first {
             $0.key.count >= ItemKey.bytesMin && self.range.contains($0.key)
-                && decided?.includes($0.ordinal, of: $0.key) != true
+                && decided?.hasReceived(ordinal: $0.ordinal, key: $0.key) != true
         }.map { ItemKey(trusted: $0.key) }
     }
 
     /// Resolves as many changes as fit into one command; returns false if one is malformed.
-    private func resolveBatch(
+    private func resolveBatchConflicts(
         _ batch: ChangeBatch,
-        _ builder: inout RemoteBatchBuilder,
-        _ clocks: inout Clocks,
-        _ store: any Store
+        builder: inout RemoteBatchBuilder,
+        clocks: inout NodeClocks,
+        store: any Store
     ) throws(StoreError) -> Bool {
         let decided =
-            batch.copiesItems ? nil : self.pending.inbound.position(source: batch.source, epoch: batch.epoch)
+            batch.copiesItems ? nil : self.pending.inbound.entryIndex(source: batch.source, epoch: batch.epoch)
         for (position, change) in batch.changes.enumerated() {
             guard change.key.count >= ItemKey.bytesMin, batch.range.contains(change.key) else {
                 return false
@@ -137,7 +137,7 @@ extension Partition {
             // The key belongs to another partition of this region.
             guard self.range.contains(change.key) else { continue }
             if let decided,
-                self.pending.inbound.entries[decided].includes(change.ordinal, of: change.key)
+                self.pending.inbound.entries[decided].hasReceived(ordinal: change.ordinal, key: change.key)
             {
                 builder.counts.superseded += 1
                 continue
@@ -145,7 +145,7 @@ extension Partition {
             guard let key = try? ItemKey(validating: change.key, self.descriptor.schema),
                 batch.extent.isBackfill || change.version.timestamp.region == batch.source
             else { return false }
-            guard try self.resolveChange(change, key, &builder, store) else { return false }
+            guard try self.resolveRemoteChange(change, key: key, builder: &builder, store: store) else { return false }
             clocks.hybrid.observe(change.version.timestamp)
             if change.committedAt > .zero {
                 builder.command.committedAt.append(change.committedAt)
@@ -171,34 +171,34 @@ extension Partition {
     }
 
     /// Whether a change loses to the stored version; only a greater timestamp wins.
-    private func loses(_ timestamp: HybridTimestamp, to stored: HybridTimestamp, isBackfill: Bool) -> Bool {
+    private func losesConflict(_ timestamp: HybridTimestamp, to stored: HybridTimestamp, isBackfill: Bool) -> Bool {
         if self.bug == .tieByArrival { return timestamp.time < stored.time || timestamp == stored }
         if self.bug == .backfillOverwrites, isBackfill { return timestamp == stored }
         return timestamp <= stored
     }
 
     /// Resolves one change; returns false if its item is invalid for this table.
-    private func resolveChange(
+    private func resolveRemoteChange(
         _ change: RemoteChange,
-        _ key: ItemKey,
-        _ builder: inout RemoteBatchBuilder,
-        _ store: any Store
+        key: ItemKey,
+        builder: inout RemoteBatchBuilder,
+        store: any Store
     ) throws(StoreError) -> Bool {
         let stored: ItemRecord?
-        if let decided = builder.latest(key) {
+        if let decided = builder.latestVersion(of: key) {
             stored = decided
         } else {
-            stored = try self.latestVersion(key, store).record
+            stored = try self.latestVersion(of: key, in: store).record
         }
         let isBackfill = builder.isBackfill
-        if let stored, self.loses(change.version.timestamp, to: stored.timestamp, isBackfill: isBackfill) {
+        if let stored, self.losesConflict(change.version.timestamp, to: stored.timestamp, isBackfill: isBackfill) {
             if change.version.isConcurrent(with: stored.version) {
                 builder.addConflict(key, loser: .init(change), winner: .init(stored), self)
             } else {
                 builder.counts.superseded += 1
             }
             // Charge a losing change like a write whose condition fails.
-            builder.charge(ReplicatedWriteCost(key: key, bytes: stored.size))
+            builder.chargeWriteUnits(ReplicatedWriteCost(key: key, bytes: stored.size))
             return true
         }
         var size = 0
@@ -221,12 +221,12 @@ extension Partition {
         builder.counts.won += 1
         var cost = ReplicatedWriteCost(key: key, bytes: max(size, stored?.size ?? 0))
         if self.isIndexed, !isBackfill {
-            cost.indexes = self.indexUnits(key, from: stored?.sizedItem, to: record.sizedItem)
+            cost.indexes = self.indexWriteUnits(key, from: stored?.sizedItem, to: record.sizedItem)
             cost.bytes =
                 self.billedBytes(from: stored?.sizedItem, to: record.sizedItem) ?? cost.bytes
         }
-        builder.charge(cost)
-        let part = try self.indexInfo(
+        builder.chargeWriteUnits(cost)
+        let part = try self.makeIndexWriteInfo(
             key,
             replacing: stored,
             by: record,
@@ -235,9 +235,9 @@ extension Partition {
         )
         var streamed: StreamWriteInfo?
         if let shard = self.pending.streams.open, self.bug != .streamMissesRemote {
-            streamed = self.streamInfo(in: shard, replacing: stored, by: record, builder.clocks)
+            streamed = self.makeStreamWriteInfo(in: shard, replacing: stored, by: record, builder.clocks)
         }
-        builder.addWinner(key, record, over: stored, part, streamed)
+        builder.addWinningWrite(key: key, record: record, over: stored, indexInfo: part, streamInfo: streamed)
         return true
     }
 }
@@ -249,7 +249,7 @@ extension ChangeBatch {
     }
 }
 
-extension ChangeBatch.Extent {
+extension ChangeBatch.SequenceCoverage {
     fileprivate var isBackfill: Bool {
         switch self {
         case .following, .query: false
@@ -262,7 +262,7 @@ extension ChangeBatch.Extent {
 private struct RemoteBatchBuilder {
     var command: RemoteBatchCommand
     let isBackfill: Bool
-    let clocks: Clocks
+    let clocks: NodeClocks
     var counts = RemoteBatchStats()
     private(set) var unitsLeft: Int
     /// The size of the command's variable-length data so far.
@@ -273,13 +273,13 @@ private struct RemoteBatchBuilder {
     /// Sizes of item collections after the batch's changes so far.
     private(set) var collections: [[UInt8]: UInt64] = [:]
     /// The position of each key's latest winner.
-    private var positions = KeyPositions()
+    private var positions = KeyToPositionMap()
     /// The overlay's change for each winner, with the version that it replaces.
-    private(set) var changes: [Proposal.Change] = []
+    private(set) var changes: [Proposal.ItemChange] = []
     /// The collection size after each winner that has one.
-    private(set) var resized: [Proposal.CollectionSize] = []
+    private(set) var resized: [Proposal.CollectionSizeUpdate] = []
 
-    init(command: RemoteBatchCommand, isBackfill: Bool, unitsMax: Int, clocks: Clocks) {
+    init(command: RemoteBatchCommand, isBackfill: Bool, unitsMax: Int, clocks: NodeClocks) {
         self.unitsLeft = unitsMax
         self.command = command
         self.isBackfill = isBackfill
@@ -295,7 +295,7 @@ private struct RemoteBatchBuilder {
     var isFull: Bool { self.bytes > Self.bytesMax || self.unitsLeft <= 0 }
 
     /// Allocates once for a batch of `count` changes.
-    mutating func reserve(_ count: Int) {
+    mutating func reserveCapacity(_ count: Int) {
         guard count > 1 else { return }
         let count = min(count, 1_024)
         self.command.winners.reserveCapacity(count)
@@ -304,7 +304,7 @@ private struct RemoteBatchBuilder {
         self.changes.reserveCapacity(count)
     }
 
-    mutating func charge(_ cost: ReplicatedWriteCost) {
+    mutating func chargeWriteUnits(_ cost: ReplicatedWriteCost) {
         guard !self.isBackfill else { return }
         self.counts.costs.append(cost)
         // Charge the larger of the table with its local indexes and the costliest global index.
@@ -315,16 +315,16 @@ private struct RemoteBatchBuilder {
     }
 
     /// Returns the version that an earlier change in this batch wrote, if any.
-    func latest(_ key: ItemKey) -> ItemRecord? {
+    func latestVersion(of key: ItemKey) -> ItemRecord? {
         self.positions[key].map { self.command.winners[$0].record }
     }
 
-    mutating func addWinner(
-        _ key: ItemKey,
-        _ record: ItemRecord,
+    mutating func addWinningWrite(
+        key: ItemKey,
+        record: ItemRecord,
         over old: ItemRecord?,
-        _ part: IndexWriteInfo?,
-        _ streamed: StreamWriteInfo?
+        indexInfo part: IndexWriteInfo?,
+        streamInfo streamed: StreamWriteInfo?
     ) {
         precondition(self.changes.count == self.command.winners.count, "each winner has one change")
         self.positions.append(key)
@@ -332,14 +332,14 @@ private struct RemoteBatchBuilder {
         self.bytes += key.bytes.count + record.imageSize
         self.bytes += part?.former?.bytes.count ?? 0
         self.bytes += streamed?.former?.size ?? 0
-        if let collection = Proposal.CollectionSize(key, part) {
+        if let collection = Proposal.CollectionSizeUpdate(key, part) {
             self.collections[collection.prefix] = collection.bytes
             self.resized.append(collection)
         }
         self.command.winners.append(
             .init(
                 key: key,
-                deltas: StatsDelta(from: old, to: record),
+                deltas: PartitionStatsDelta(from: old, to: record),
                 record: record,
                 index: part,
                 stream: streamed
@@ -355,21 +355,21 @@ private struct RemoteBatchBuilder {
     ) {
         self.counts.conflicts += 1
         self.bytes += key.bytes.count + partition.descriptor.name.utf8.count
-        var record = partition.conflictRecord(
-            over: key,
+        var record = partition.makeConflictRecord(
+            for: key,
             loser: loser,
             winner: winner,
-            .concurrent,
-            self.clocks
+            relation: .concurrent,
+            clocks: self.clocks
         )
-        record.winnerImage = self.imageWithinBudget(record.winnerImage)
-        record.loserImage = self.imageWithinBudget(record.loserImage)
+        record.winnerImage = self.omitImageIfOverBudget(record.winnerImage)
+        record.loserImage = self.omitImageIfOverBudget(record.loserImage)
         self.command.conflicts.append(record)
     }
 
     /// Omits a conflict image that exceeds the budget, because an oversized command would stall
     /// replication.
-    private mutating func imageWithinBudget(_ kept: ConflictRecord.Image) -> ConflictRecord.Image {
+    private mutating func omitImageIfOverBudget(_ kept: ConflictRecord.ItemImage) -> ConflictRecord.ItemImage {
         guard case .item(let image) = kept else { return kept }
         guard self.ledgerBytes + image.count <= Self.ledgerBytesMax else {
             return .omitted(size: image.count)

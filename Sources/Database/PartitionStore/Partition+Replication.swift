@@ -11,12 +11,12 @@ public struct CommittedChange: Equatable, Sendable {
     /// Returns the local writes in a log payload; a transaction may have several.
     ///
     /// - Throws: `corrupt` if the payload cannot be decoded.
-    public static func all(in payload: [UInt8]) throws(StoreError) -> [CommittedChange] {
-        switch Command.kind(of: payload) {
+    public static func decodeAll(in payload: [UInt8]) throws(StoreError) -> [CommittedChange] {
+        switch PartitionCommand.kind(of: payload) {
         case .write, .indexedWrite, .streamedWrite, .transaction: break
         default: return []
         }
-        switch try Command(payload) {
+        switch try PartitionCommand(payload) {
         case .write(let write): return [CommittedChange(write)]
         case .transaction(let command): return command.writes.map { CommittedChange($0) }
         default: return []
@@ -51,7 +51,7 @@ extension RemoteChange {
 /// Builds a replication batch from the local writes in committed log entries.
 ///
 /// Changes to the same key are coalesced into the last one.
-public struct ChangeCollector: Sendable {
+public struct OutboundChangeCollector: Sendable {
     public let bytesMax: Int
     /// The position of the last entry read.
     private(set) public var cursor: ReplicationCursor
@@ -63,9 +63,9 @@ public struct ChangeCollector: Sendable {
     private let pace: DelayPolicy?
     private let previous: UInt64
     private var changes: [RemoteChange?] = []
-    private var positions = KeyPositions()
+    private var positions = KeyToPositionMap()
 
-    public enum Verdict: Sendable {
+    public enum SendDecision: Sendable {
         case send
         /// The destination has the change already; the batch only counts it.
         case omit
@@ -89,7 +89,7 @@ public struct ChangeCollector: Sendable {
         public func releaseTime(ofChangeAt committedAt: Instant) -> Instant? {
             // A commit time in the future is from before the machine restarted.
             guard committedAt <= self.now else { return nil }
-            let release = self.delay.releaseTime(committedAt: committedAt, link: self.link)
+            let release = self.delay.earliestSendTime(committedAt: committedAt, link: self.link)
             return release <= self.now ? nil : release
         }
     }
@@ -113,14 +113,14 @@ public struct ChangeCollector: Sendable {
     /// all.
     ///
     /// - Throws: `corrupt` if the entry's ordinals are not consecutive.
-    public mutating func collect(
+    public mutating func collectLogEntry(
         _ payload: [UInt8]?,
         at index: UInt64,
-        verdict: ((RemoteChange) -> Verdict)? = nil
+        verdict: ((RemoteChange) -> SendDecision)? = nil
     ) throws(StoreError) {
         precondition(index == self.cursor.index + 1, "entries are read in order")
         precondition(!self.isBlocked, "a batch ends at the first held change")
-        let changes = try CommittedChange.all(in: payload ?? [])
+        let changes = try CommittedChange.decodeAll(in: payload ?? [])
         guard !changes.isEmpty else { return self.cursor.index = index }
         if let verdict, changes.contains(where: { verdict($0.change) == .hold }) {
             self.isBlocked = true
@@ -157,7 +157,7 @@ public struct ChangeCollector: Sendable {
     }
 
     /// The batch, or nil when there was no change.
-    public func batch(source: RegionID, epoch: PartitionID, range: KeyRange = .whole)
+    public func makeBatch(source: RegionID, epoch: PartitionID, range: KeyRange = .whole)
         -> ChangeBatch?
     {
         guard !self.isEmpty else { return nil }
@@ -186,7 +186,7 @@ public struct ReplicaMembership: Equatable, Sendable {
 
     /// Whether the region wrote a version since it last joined; it no longer has its earlier
     /// writes.
-    func wroteVersion(_ timestamp: HybridTimestamp) -> Bool {
+    func wroteSinceJoining(_ timestamp: HybridTimestamp) -> Bool {
         timestamp.region == self.region && timestamp.time >= self.joined.time
     }
 }
@@ -200,8 +200,8 @@ public struct BackfillChunk: Equatable, Sendable {
 
 extension Partition {
     /// The command that records an acknowledged cursor.
-    public func proposal(recording cursor: OutboundCursor) -> Proposal {
-        Proposal(payload: Command.cursorMoved(cursor).encoded)
+    public func makeCursorProposal(_ cursor: OutboundCursor) -> Proposal {
+        Proposal(payload: PartitionCommand.cursorMoved(cursor).encoded)
     }
 
     /// Reads the next chunk of stored records and tombstones as changes.
@@ -209,17 +209,17 @@ extension Partition {
     /// Versions keep their timestamps, so they cannot overwrite newer ones at the destination.
     /// Versions that `others` wrote since joining are skipped. A chunk ends at `bytesMax` bytes or
     /// `recordsMax` scanned records. Writes that the scan misses follow through normal replication.
-    public func backfillChunk(
+    public func readBackfillChunk(
         after: ItemKey?,
         bytesMax: Int,
         recordsMax: Int = 4_096,
-        besides others: [ReplicaMembership],
-        _ store: any Store
+        excluding others: [ReplicaMembership],
+        store: any Store
     ) throws(StoreError) -> BackfillChunk {
         var changes: [RemoteChange] = []
         var bytes = 0
-        let next = try self.eachRecord(after: after, recordsMax: recordsMax, store) { key, record in
-            if !others.contains(where: { $0.wroteVersion(record.timestamp) }) {
+        let next = try self.forEachRecord(after: after, recordsMax: recordsMax, store) { key, record in
+            if !others.contains(where: { $0.wroteSinceJoining(record.timestamp) }) {
                 let change = RemoteChange(key, record, ordinal: 0, committedAt: .zero)
                 bytes += change.size
                 changes.append(change)
@@ -235,7 +235,7 @@ extension Partition {
     /// applied.
     public var tombstoneProposal: Proposal? {
         guard !self.pending.keepsTombstones else { return nil }
-        return Proposal(payload: Command.tombstonesKept.encoded, keepsTombstones: true)
+        return Proposal(payload: PartitionCommand.tombstonesKept.encoded, keepsTombstones: true)
     }
 
     /// Scans at most `recordsMax` records and proposes dropping the tombstones older than `before`.
@@ -252,15 +252,15 @@ extension Partition {
     ) throws(StoreError) -> (proposal: Proposal?, next: ItemKey?) {
         precondition(self.isLeading, "only a leader decides")
         var keys: [ItemKey] = []
-        let next = try self.eachRecord(after: after, recordsMax: recordsMax, store) { key, record in
+        let next = try self.forEachRecord(after: after, recordsMax: recordsMax, store) { key, record in
             if record.isTombstone, record.timestamp.time < before, self.pending.items[key] == nil {
                 keys.append(key)
             }
             return true
         }
         guard !keys.isEmpty else { return (nil, next) }
-        let payload = Command.tombstonesCollected(keys).encoded
-        let changes = keys.map { Proposal.Change(key: $0, record: nil) }
+        let payload = PartitionCommand.tombstonesCollected(keys).encoded
+        let changes = keys.map { Proposal.ItemChange(key: $0, record: nil) }
         return (Proposal(payload: payload, changes: changes), next)
     }
 }

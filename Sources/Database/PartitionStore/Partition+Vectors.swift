@@ -11,7 +11,7 @@ extension Partition {
             guard let name = index.definition.vector?.attribute, former[name] != nil,
                 keys[name] == nil
             else { continue }
-            keys.set(name, AttributeValue.null)
+            keys.setAttribute(name, to: AttributeValue.null)
         }
         return keys
     }
@@ -29,19 +29,19 @@ extension Partition {
         }
         guard !vectors.isEmpty else { return nil }
         return [old, new].compactMap { $0 }.map { version in
-            vectors.reduce(version.size) { $0 - $1.bytesSaved(in: version.item) }
+            vectors.reduce(version.size) { $0 - $1.bytesSavedAsFloats(in: version.item) }
         }.max()
     }
 
     /// Returns the metered bytes of a write to a vector index; nil if its entry does not change.
-    func vectorUnits(_ index: IndexDefinition, from old: Item?, to new: Item?) -> IndexUnits? {
+    func vectorIndexWriteCost(_ index: IndexDefinition, from old: Item?, to new: Item?) -> IndexWriteUnits? {
         let entries = [old, new].map { item in
             item.flatMap {
-                index.hasEntry(for: $0) ? index.image(of: $0, self.descriptor.schema) : nil
+                index.hasEntry(for: $0) ? index.projectItem($0, tableSchema: self.descriptor.schema) : nil
             }
         }
         guard entries[0] != entries[1], let entry = entries[1] ?? entries[0] else { return nil }
-        return IndexUnits(
+        return IndexWriteUnits(
             index: index.name,
             vectorBytes: max(VectorIndex.requestBytesMin, entry.size)
         )

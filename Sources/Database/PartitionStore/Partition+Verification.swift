@@ -21,7 +21,7 @@ extension Partition {
         _ store: any Store
     ) throws(StoreError) -> (entries: [DigestEntry], next: ItemKey?) {
         var entries: [DigestEntry] = []
-        let next = try self.eachRecord(of: keys, recordsMax: recordsMax, store) { key, record in
+        let next = try self.forEachRecord(of: keys, recordsMax: recordsMax, store) { key, record in
             entries.append(
                 DigestEntry(
                     key: key,
@@ -36,20 +36,20 @@ extension Partition {
     }
 
     /// Returns the conflict ledger's entries after `number`, oldest first.
-    public func conflicts(
+    public func readConflicts(
         after number: UInt64,
         max: Int,
-        _ store: any Store
+        from store: any Store
     ) throws(StoreError) -> [(number: UInt64, record: ConflictRecord)] {
         var found: [(number: UInt64, record: ConflictRecord)] = []
         guard max > 0, number < .max else { return [] }
-        let (from, to) = (PartitionKeys.ledger(self.id, number + 1), PartitionKeys.end(self.id))
+        let (from, to) = (PartitionStoreKeys.conflictKey(self.id, number: number + 1), PartitionStoreKeys.upperBound(of: self.id))
         try store.forEach(.ledger, from: from, to: to) { (key, value) throws(StoreError) in
             var reader = ByteReader(Array(value))
             do throws(DecodingError) {
                 var keyReader = ByteReader(Array(key))
-                _ = try keyReader.u64()
-                let number = UInt64(bigEndian: try keyReader.u64())
+                _ = try keyReader.readU64()
+                let number = UInt64(bigEndian: try keyReader.readU64())
                 found.append((number, try ConflictRecord(from: &reader)))
                 return found.count < max
             } catch {
@@ -70,7 +70,7 @@ extension Partition {
         )
         broken.expect(self.storeCursor.totals <= self.totals, "the store counts what is not applied")
         broken.expect(
-            self.ledger.concurrent + self.ledger.skewInversions == self.ledger.entries,
+            self.conflictCounts.concurrent + self.conflictCounts.skewInversions == self.conflictCounts.entries,
             "the ledger's counts"
         )
         if self.streams.isSealed {
@@ -87,14 +87,14 @@ extension Partition {
                 "a cursor is on record for what is not applied"
             )
         }
-        if let recorder = self.recorder { broken.add(recorder.violations, of: "stamps") }
+        if let recorder = self.recorder { broken.append(contentsOf: recorder.violations, context: "stamps") }
         return broken.list
     }
 
     /// Recomputes the counters and digest from the stored records and returns the mismatches.
     ///
     /// This scans the partition. Simulations and tests call it after the turn is committed.
-    public func violations(_ store: any Store) throws(StoreError) -> [String] {
+    public func verifyAgainstStore(_ store: any Store) throws(StoreError) -> [String] {
         var recount = Partition(
             id: self.id,
             descriptor: self.descriptor,
@@ -102,7 +102,7 @@ extension Partition {
             region: self.region
         )
         var wrong: [String] = []
-        try self.eachRecord(store) { key, record in
+        try self.forEachRecord(store) { key, record in
             if !self.range.contains(key.bytes) { wrong.append("a key of another partition") }
             if !record.hashMatches(key) { wrong.append("a record's hash") }
             wrong += record.version.checkInvariants(isHybrid: false)
@@ -111,7 +111,7 @@ extension Partition {
             } else {
                 recount.itemCount += 1
                 recount.sizeBytes += UInt64(record.size)
-                recount.digest.add(record.hash, at: self.digest.bucket(of: key.token))
+                recount.digest.add(record.hash, toBucket: self.digest.bucket(of: key.token))
                 if record.item?.size != record.size { wrong.append("a record's size") }
             }
             return true

@@ -14,10 +14,10 @@ public import Primitives
 /// 1. Evaluate it, only as leader and only after applying an entry of the current term.
 /// 2. Append the proposal at once and call ``didPropose(_:at:)``, or discard it.
 /// 3. Apply committed entries in order, and call ``persistMeta(into:)`` in the same turn.
-/// 4. Commit the store's batch, then call ``turnCommitted()``.
+/// 4. Commit the store's batch, then call ``storeDidCommit()``.
 public struct Partition: Sendable {
     /// A partition's stage in splits and merges; at most one partition is open for any key.
-    public enum Stage: UInt8, Sendable {
+    public enum LifecycleStage: UInt8, Sendable {
         /// A child that is still receiving its parents' records.
         case inheriting
         case open
@@ -55,20 +55,20 @@ public struct Partition: Sendable {
     /// The greatest timestamp ever applied, including those of removed items.
     ///
     /// A leader whose clock observes it issues timestamps above all earlier writes.
-    public internal(set) var newest = HybridTimestamp.zero
+    public internal(set) var newestTimestamp = HybridTimestamp.zero
     /// The applied index and totals as of the last store commit.
     ///
     /// A backfill that scans the store continues from this position in the log.
     public internal(set) var storeCursor = ReplicationCursor()
-    public internal(set) var digest: Digest
+    public internal(set) var digest: BucketedItemDigest
     /// The last recorded acknowledgement of each other region, sorted by region.
     public internal(set) var outbound: [OutboundCursor] = []
     public internal(set) var inbound = InboundCursors()
-    public internal(set) var ledger = ConflictCounts()
+    public internal(set) var conflictCounts = ConflictCounts()
     /// The ranges of the log that are readable as stream shards.
     public internal(set) var streams = StreamShards()
     /// The checkpoints of stream readers, replicated so that they survive leader changes.
-    public internal(set) var readers = ReaderCheckpoints()
+    public internal(set) var readers = StreamReaderCheckpoints()
     /// Bytes written into shards so far, and the time of the last change there.
     var streamed: (bytes: UInt64, at: WallTime) = (0, WallTime(nanoseconds: 0))
 
@@ -77,12 +77,12 @@ public struct Partition: Sendable {
     /// One for each local index.
     public internal(set) var localCounts: [LocalIndexCounts]
     /// In an index partition, the progress of each table partition.
-    var fences = IndexFences()
+    var fences = IndexSourceWatermarks()
     /// The write intents of undecided transactions.
     var intents = WriteIntents()
-    public internal(set) var stage: Stage
+    public internal(set) var stage: LifecycleStage
     /// In a parent, the state of the transfer to its children.
-    public internal(set) var transfer: OutboundTransfer?
+    public internal(set) var transfer: ParentToChildTransfer?
     /// In a child that is not yet open, the progress of the transfer from each parent.
     var parentTransfers: [ParentTransferProgress] = []
     public internal(set) var archiving = PartitionArchiveState()
@@ -90,13 +90,13 @@ public struct Partition: Sendable {
 
     var dirty: DirtyMetadata = []
     /// An injected bug, set only by simulations.
-    public var bug: Bug?
+    public var bug: InjectedBug?
     /// Present in partitions that keep a history's apply records.
-    var recorder: ApplyRecorder?
+    var recorder: AppliedWriteRecorder?
 
     public internal(set) var isLeading = false
     /// The state that the leader evaluates against: applied state plus its proposals.
-    public internal(set) var pending = PendingState()
+    public internal(set) var pending = ProposedPartitionState()
     /// The names of all index key attributes.
     var indexKeyNames: [[UInt8]] = []
     /// Whether writes must maintain any index.
@@ -133,15 +133,15 @@ public struct Partition: Sendable {
         self.descriptor = descriptor
         self.range = range
         self.region = region
-        self.coreKey = PartitionKeys.meta(id, .core)
-        self.inboundKey = PartitionKeys.meta(id, .inbound)
-        self.digest = Digest(covering: range)
+        self.coreKey = PartitionStoreKeys.metadataKey(id, kind: .core)
+        self.inboundKey = PartitionStoreKeys.metadataKey(id, kind: .inbound)
+        self.digest = BucketedItemDigest(covering: range)
         self.localCounts = descriptor.locals.map { _ in LocalIndexCounts() }
         self.refreshIndexKeyNames()
     }
 
     /// Returns a region's last recorded acknowledgement since it joined, if any.
-    public func cursor(to destination: RegionID, since joined: HybridTimestamp) -> ReplicationCursor? {
+    public func replicationCursor(to destination: RegionID, since joined: HybridTimestamp) -> ReplicationCursor? {
         self.outbound.first { $0.destination == destination && $0.joined == joined }?.cursor
     }
 
@@ -165,21 +165,21 @@ public struct Partition: Sendable {
     /// Records a proposal appended at `index`, so that later evaluations see its effects.
     public mutating func didPropose(_ proposal: Proposal, at index: UInt64) {
         precondition(self.isLeading, "only a leader proposes")
-        self.pending.record(proposal, at: index, streamedBytes: self.streamed.bytes)
+        self.pending.recordProposal(proposal, at: index, streamedBytes: self.streamed.bytes)
         if proposal.startedIndex != nil || proposal.droppedIndex != nil {
             self.refreshIndexKeyNames()
         }
     }
 
     /// Evicts the applied writes from the overlay after the store has committed them.
-    public mutating func turnCommitted() {
+    public mutating func storeDidCommit() {
         precondition(
             self.storeCursor.index <= self.appliedIndex,
             "the store cursor never moves back"
         )
         self.appliedThisTurn.clear()
-        self.recorder?.turnCommitted()
-        self.pending.evict(through: self.appliedIndex)
+        self.recorder?.storeDidCommit()
+        self.pending.evictApplied(through: self.appliedIndex)
         self.storeCursor = ReplicationCursor(index: self.appliedIndex, totals: self.totals)
         self.keepsTombstonesCommitted = self.keepsTombstones
     }
@@ -188,13 +188,13 @@ public struct Partition: Sendable {
     ///
     /// `dependsOn` is the version's log index if it is not yet applied.
     func latestVersion(
-        _ key: ItemKey,
-        _ store: any Store
+        of key: ItemKey,
+        in store: any Store
     ) throws(StoreError) -> (record: ItemRecord?, dependsOn: UInt64?) {
         if let entry = self.pending.items[key] {
             return (entry.value, entry.index > self.appliedIndex ? entry.index : nil)
         }
-        return (try self.storedRecord(key, store), nil)
+        return (try self.readStoredRecord(key, from: store), nil)
     }
 }
 
@@ -213,37 +213,37 @@ public struct ConflictCounts: Equatable, Sendable {
 
 /// An encoded command for the partition's log, with its effects on the leader's pending state.
 public struct Proposal: Equatable, Sendable {
-    struct Change: Equatable, Sendable {
+    struct ItemChange: Equatable, Sendable {
         var key: ItemKey
         var record: ItemRecord?
-        /// The encoded version that the change replaces, for ``ReplacedVersions``.
+        /// The encoded version that the change replaces, for ``ReplacedVersionCache``.
         var replaced: [UInt8]?
     }
 
     public let payload: [UInt8]
     /// The item versions to keep in the overlay until they are visible in the store.
-    var changes: [Change] = []
+    var changes: [ItemChange] = []
     var totals: ChangeTotals?
     var inbound: InboundCursors.Entry?
-    var fence: IndexFences.Entry?
+    var fence: IndexSourceWatermarks.Entry?
     var startedIndex: MaintainedIndex?
     var droppedIndex: TableID?
     var keepsTombstones = false
     var streamedAt: WallTime?
     var streams: StreamCommand?
     /// Sizes of item collections.
-    var collections: [CollectionSize] = []
+    var collections: [CollectionSizeUpdate] = []
     var transaction: TransactionCommand?
-    var transfer: TransferCommand?
+    var transfer: PartitionTransferCommand?
     var inherited: ParentTransferProgress?
     var archive: ArchiveCommand?
     /// For a transaction's writes, the time at which its home partition decided to commit.
     var decidedAt: WallTime?
 
     /// Whether it concerns the partition's streams alone, and none of its items.
-    public var isStreamCommand: Bool { Command.isStreamCommand(self.payload) }
+    public var isStreamCommand: Bool { PartitionCommand.isStreamCommand(self.payload) }
 
-    struct CollectionSize: Equatable, Sendable {
+    struct CollectionSizeUpdate: Equatable, Sendable {
         var prefix: [UInt8]
         var bytes: UInt64
 

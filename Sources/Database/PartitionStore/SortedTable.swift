@@ -10,25 +10,25 @@ struct SortedTable {
     ///
     /// Unequal prefixes order like their keys. For equal prefixes, the lengths decide unless both
     /// keys are longer than the prefix.
-    private struct Prefix {
+    private struct KeyPrefix {
         static let size = 16
 
         var high: UInt64
         var low: UInt64
 
         init(_ key: UnsafeRawBufferPointer) {
-            self.high = Self.word(key, at: 0)
-            self.low = Self.word(key, at: 8)
+            self.high = Self.loadBigEndianWord(key, at: 0)
+            self.low = Self.loadBigEndianWord(key, at: 8)
         }
 
         @inline(__always)
-        func compare(_ other: Prefix) -> ScalarOrder {
+        func compare(_ other: KeyPrefix) -> ScalarOrder {
             if self.high != other.high { return self.high < other.high ? .less : .greater }
             if self.low != other.low { return self.low < other.low ? .less : .greater }
             return .equal
         }
 
-        private static func word(_ bytes: UnsafeRawBufferPointer, at offset: Int) -> UInt64 {
+        private static func loadBigEndianWord(_ bytes: UnsafeRawBufferPointer, at offset: Int) -> UInt64 {
             if offset + 8 <= bytes.count {
                 let word = bytes.loadUnaligned(fromByteOffset: offset, as: UInt64.self)
                 return UInt64(bigEndian: word)
@@ -47,7 +47,7 @@ struct SortedTable {
     }
 
     private struct Entry {
-        var prefix: Prefix
+        var prefix: KeyPrefix
         var key: [UInt8]
         var value: [UInt8]
     }
@@ -61,10 +61,10 @@ struct SortedTable {
     }
 
     /// A non-empty sequence of adjacent entries.
-    private struct Run {
+    private struct SortedRun {
         private(set) var entries: [Entry]
         /// The last entry's prefix, cached to avoid retaining `entries` at every search step.
-        private(set) var lastPrefix: Prefix
+        private(set) var lastPrefix: KeyPrefix
 
         var count: Int { self.entries.count }
         var isEmpty: Bool { self.entries.isEmpty }
@@ -98,16 +98,16 @@ struct SortedTable {
 
     private static let runMax = 64
 
-    private var runs: [Run] = []
+    private var runs: [SortedRun] = []
     private(set) var count = 0
 
-    func value(_ key: [UInt8]) -> [UInt8]? {
+    func value(forKey key: [UInt8]) -> [UInt8]? {
         let position = self.lowerBound(key)
         return position.isMatch ? self.runs[position.run].entries[position.offset].value : nil
     }
 
     /// Stores `value` without retaining it, and leaves the previous value, if any, in its place.
-    mutating func put(_ key: [UInt8], taking value: inout [UInt8]) {
+    mutating func put(_ key: [UInt8], swappingValue value: inout [UInt8]) {
         let position = self.lowerBound(key)
         guard position.isMatch else { return self.insert(key, exchange(&value, with: []), at: position) }
         self.runs[position.run].swapValue(at: position.offset, with: &value)
@@ -117,10 +117,10 @@ struct SortedTable {
     private mutating func insert(_ key: [UInt8], _ value: consuming [UInt8], at position: Position) {
         var position = position
         self.count += 1
-        let entry = Entry(prefix: key.withUnsafeBytes { Prefix($0) }, key: key, value: value)
+        let entry = Entry(prefix: key.withUnsafeBytes { KeyPrefix($0) }, key: key, value: value)
         if self.runs.isEmpty {
             precondition(self.count == 1, "a table without runs has no other keys")
-            self.runs.append(Run([entry]))
+            self.runs.append(SortedRun([entry]))
             return
         }
         // A key between two runs goes to the end of the former.
@@ -132,8 +132,8 @@ struct SortedTable {
         guard self.runs[position.run].count > Self.runMax else { return }
         let entries = self.runs[position.run].entries
         precondition(entries.count == Self.runMax + 1, "a run splits as soon as it overflows")
-        self.runs[position.run] = Run(Array(entries[..<(Self.runMax / 2)]))
-        self.runs.insert(Run(Array(entries[(Self.runMax / 2)...])), at: position.run + 1)
+        self.runs[position.run] = SortedRun(Array(entries[..<(Self.runMax / 2)]))
+        self.runs.insert(SortedRun(Array(entries[(Self.runMax / 2)...])), at: position.run + 1)
     }
 
     mutating func remove(_ key: [UInt8]) {
@@ -144,8 +144,8 @@ struct SortedTable {
         if self.runs[position.run].isEmpty { self.runs.remove(at: position.run) }
     }
 
-    mutating func removeRange(_ from: [UInt8], _ to: [UInt8]) {
-        guard ByteOrder.isLess(from, to) else { return }
+    mutating func removeRange(from: [UInt8], to: [UInt8]) {
+        guard ByteComparison.isLess(from, to) else { return }
         let first = self.lowerBound(from)
         let last = self.lowerBound(to)
         guard (first.run, first.offset) < (last.run, last.offset) else { return }
@@ -174,7 +174,7 @@ struct SortedTable {
         var position = self.lowerBound(from)
         while position.run < self.runs.count {
             let entry = self.runs[position.run][position.offset]
-            if let to, !ByteOrder.isLess(entry.key, to) { return }
+            if let to, !ByteComparison.isLess(entry.key, to) { return }
             guard Self.visitEntry(entry, visit) else { return }
             position.offset += 1
             if position.offset == self.runs[position.run].count {
@@ -196,7 +196,7 @@ struct SortedTable {
             }
             position.offset -= 1
             let entry = self.runs[position.run][position.offset]
-            if ByteOrder.isLess(entry.key, from) { return }
+            if ByteComparison.isLess(entry.key, from) { return }
             guard Self.visitEntry(entry, visit) else { return }
         }
     }
@@ -214,17 +214,17 @@ struct SortedTable {
         // Buffers, because an element of an array is otherwise retained at every step.
         key.withUnsafeBytes { key in
             self.runs.withUnsafeBufferPointer { runs in
-                let prefix = Prefix(key)
-                let (run, _) = Self.search(count: runs.count) { index in
+                let prefix = KeyPrefix(key)
+                let (run, _) = Self.binarySearch(count: runs.count) { index in
                     let order = runs[index].lastPrefix.compare(prefix)
                     guard order == .equal else { return order }
-                    return Self.compare(runs[index].entries[runs[index].count - 1].key, key)
+                    return Self.compareKeys(runs[index].entries[runs[index].count - 1].key, key)
                 }
                 guard run < runs.count else { return Position(run: run, offset: 0) }
                 let (offset, isMatch) = runs[run].entries.withUnsafeBufferPointer { entries in
-                    Self.search(count: entries.count) { index in
+                    Self.binarySearch(count: entries.count) { index in
                         let order = entries[index].prefix.compare(prefix)
-                        return order == .equal ? Self.compare(entries[index].key, key) : order
+                        return order == .equal ? Self.compareKeys(entries[index].key, key) : order
                     }
                 }
                 return Position(run: run, offset: offset, isMatch: isMatch)
@@ -234,7 +234,7 @@ struct SortedTable {
 
     /// Finds the first index whose order is not `less` by binary search.
     @inline(__always)
-    private static func search(
+    private static func binarySearch(
         count: Int,
         _ order: (Int) -> ScalarOrder
     ) -> (index: Int, isMatch: Bool) {
@@ -252,10 +252,10 @@ struct SortedTable {
 
     /// Compares two keys that have the same prefix.
     @inline(__always)
-    private static func compare(_ stored: [UInt8], _ key: UnsafeRawBufferPointer) -> ScalarOrder {
-        guard min(stored.count, key.count) > Prefix.size else {
+    private static func compareKeys(_ stored: [UInt8], _ key: UnsafeRawBufferPointer) -> ScalarOrder {
+        guard min(stored.count, key.count) > KeyPrefix.size else {
             return stored.count == key.count ? .equal : stored.count < key.count ? .less : .greater
         }
-        return stored.withUnsafeBytes { ByteOrder.compare($0, key) }
+        return stored.withUnsafeBytes { ByteComparison.compare($0, key) }
     }
 }

@@ -1,7 +1,7 @@
 import Primitives
 
 /// A family of keys in a node's store; its raw value is the first byte of every stored key.
-public enum StoreSpace: UInt8, CaseIterable, Sendable {
+public enum StoreKeyspace: UInt8, CaseIterable, Sendable {
     /// Partitions' counters, cursors and digests.
     case meta = 1
     /// Items and tombstones.
@@ -31,7 +31,7 @@ public enum StoreError: Error, Equatable, Sendable {
     /// It is not `corrupt`, because rebuilding the node would not help.
     public static func newerFormat(_ what: String) -> StoreError {
         .io(
-            "\(what) is of a newer Atoll (this one reads \(Formats.own.readText)); start that one"
+            "\(what) is of a newer Atoll (this one reads \(FormatVersions.own.readText)); start that one"
         )
     }
 }
@@ -45,14 +45,14 @@ public struct SnapshotID: Hashable, Sendable {
 /// Read access to a store or to a checkpoint of one.
 public protocol ReadableStore: AnyObject {
     /// The committed value of a key, or nil.
-    func get(_ space: StoreSpace, _ key: [UInt8]) throws(StoreError) -> [UInt8]?
+    func get(_ space: StoreKeyspace, _ key: [UInt8]) throws(StoreError) -> [UInt8]?
 
     /// Visits the committed keys in `from..<to` in ascending order, or descending if `reverse`.
     ///
     /// A nil `to` means the end of the space. `visit` receives the key, without its space byte, and
     /// the value, and returns false to stop. Both buffers are valid only during that call.
     func scan(
-        _ space: StoreSpace,
+        _ space: StoreKeyspace,
         from: [UInt8],
         to: [UInt8]?,
         reverse: Bool,
@@ -69,13 +69,13 @@ public protocol ReadableStore: AnyObject {
 /// them in memory. A batch applies in call order: a put overrides an earlier range deletion.
 public protocol Store: ReadableStore {
     /// Adds a put to the pending batch.
-    func put(_ space: StoreSpace, _ key: consuming [UInt8], _ value: consuming [UInt8])
+    func put(_ space: StoreKeyspace, _ key: consuming [UInt8], _ value: consuming [UInt8])
 
     /// Adds a delete to the pending batch.
-    func delete(_ space: StoreSpace, _ key: [UInt8])
+    func delete(_ space: StoreKeyspace, _ key: [UInt8])
 
     /// Adds a deletion of every key in `from..<to` to the pending batch.
-    func deleteRange(_ space: StoreSpace, from: [UInt8], to: [UInt8])
+    func deleteRange(_ space: StoreKeyspace, from: [UInt8], to: [UInt8])
 
     /// Opens a snapshot of the committed data, which holds resources until it is closed.
     func openSnapshot() -> SnapshotID
@@ -85,7 +85,7 @@ public protocol Store: ReadableStore {
     /// As ``scan(_:from:to:reverse:_:)``, in an open snapshot.
     func scan(
         snapshot: SnapshotID,
-        _ space: StoreSpace,
+        _ space: StoreKeyspace,
         from: [UInt8],
         to: [UInt8]?,
         reverse: Bool,
@@ -106,7 +106,7 @@ public protocol ItemStore: Store {
     func commit(turn: UInt64) throws(StoreError)
 
     /// Returns the last turn that is fully on disk, or zero if there is none.
-    func flushedTurn() throws(StoreError) -> UInt64
+    func lastFlushedCommit() throws(StoreError) -> UInt64
 
     /// Starts writing the buffered commits to disk.
     func flush() throws(StoreError)
@@ -115,7 +115,7 @@ public protocol ItemStore: Store {
 extension ReadableStore {
     /// Scans in ascending order, and ends with the first error that `visit` throws.
     func forEach(
-        _ space: StoreSpace,
+        _ space: StoreKeyspace,
         from: [UInt8],
         to: [UInt8],
         _ visit: (UnsafeRawBufferPointer, UnsafeRawBufferPointer) throws(StoreError) -> Bool

@@ -25,8 +25,8 @@ public struct RingMember: Hashable, Sendable {
 /// service places partitions otherwise.
 public struct HashRing: Equatable, Sendable {
     /// One point of the circle.
-    private struct Point: Hashable, Sendable {
-        var token: Token
+    private struct VirtualNode: Hashable, Sendable {
+        var token: HashToken
         /// Index into `members`.
         var member: UInt16
     }
@@ -35,7 +35,7 @@ public struct HashRing: Equatable, Sendable {
     public let members: [RingMember]
     public let tokensPerNode: Int
     /// Sorted by token, ties by member.
-    private let points: [Point]
+    private let points: [VirtualNode]
     /// The zone of each member, as a number.
     private let zones: [UInt16]
     private let zoneCount: Int
@@ -45,21 +45,21 @@ public struct HashRing: Equatable, Sendable {
         precondition(members.count <= PlacementLimits.membersMax)
         precondition(tokensPerNode >= 1 && tokensPerNode <= PlacementLimits.tokensPerNodeMax)
         let sorted = members.sorted { $0.node < $1.node }
-        var points: [Point] = []
+        var points: [VirtualNode] = []
         points.reserveCapacity(sorted.count * tokensPerNode)
         for (index, member) in sorted.enumerated() {
             precondition(index == 0 || sorted[index - 1].node < member.node, "a node twice")
             let name = Array(member.name.utf8)
             for number in 0..<tokensPerNode {
                 let token = XXHash64.hash(name, seed: UInt64(number) &+ 1)
-                points.append(Point(token: token, member: UInt16(index)))
+                points.append(VirtualNode(token: token, member: UInt16(index)))
             }
         }
         points.sort { ($0.token, $0.member) < ($1.token, $1.member) }
         self.members = sorted
         self.tokensPerNode = tokensPerNode
         self.points = points
-        (self.zones, self.zoneCount) = Self.numberedZones(sorted)
+        (self.zones, self.zoneCount) = Self.assignZoneNumbers(sorted)
     }
 
     /// The first `count` nodes clockwise from `token` in distinct zones.
@@ -67,7 +67,7 @@ public struct HashRing: Equatable, Sendable {
     /// When the region has fewer zones than replicas, the walk goes round again and takes the nodes
     /// that were passed over, in the order in which it met them. Fewer than `count` nodes are
     /// returned only when the ring has fewer.
-    public func replicas(for token: Token, count: Int) -> [NodeID] {
+    public func replicas(for token: HashToken, count: Int) -> [NodeID] {
         precondition(count >= 1)
         let wanted = min(count, self.members.count)
         let zonesWanted = min(wanted, self.zoneCount)
@@ -92,7 +92,7 @@ public struct HashRing: Equatable, Sendable {
     }
 
     /// The part of the circle that each node is first for, in parts per million, in node order.
-    public func ownership() -> [(node: NodeID, partsPerMillion: UInt32)] {
+    public func ownershipShares() -> [(node: NodeID, partsPerMillion: UInt32)] {
         guard let last = self.points.last else { return [] }
         // The whole circle is one token more than fits.
         guard self.members.count > 1 else { return [(self.members[0].node, 1_000_000)] }
@@ -108,7 +108,7 @@ public struct HashRing: Equatable, Sendable {
         }
     }
 
-    private static func numberedZones(_ members: [RingMember]) -> ([UInt16], count: Int) {
+    private static func assignZoneNumbers(_ members: [RingMember]) -> ([UInt16], count: Int) {
         var names: [String] = []
         var zones: [UInt16] = []
         for member in members {

@@ -6,26 +6,26 @@ extension PartitionMap {
 
     /// Appends the map: format, version, next id, then tables with their partitions.
     public func encode(into writer: inout ByteWriter) {
-        writer.u8(Self.format)
-        writer.varint(self.version)
-        writer.varint(self.nextPartition.number)
-        writer.varint(UInt64(self.tables.count))
+        writer.writeU8(Self.format)
+        writer.writeVarint(self.version)
+        writer.writeVarint(self.nextPartition.number)
+        writer.writeVarint(UInt64(self.tables.count))
         for table in self.tables {
-            writer.u64(table.table.number)
-            writer.partition(table.firstPlaced)
+            writer.writeU64(table.table.number)
+            writer.writePartitionID(table.firstPlaced)
             Self.encode(table.partitions, into: &writer)
             Self.encode(table.inactive, into: &writer)
         }
     }
 
     private static func encode(_ partitions: [PlacedPartition], into writer: inout ByteWriter) {
-        writer.varint(UInt64(partitions.count))
+        writer.writeVarint(UInt64(partitions.count))
         for partition in partitions {
-            writer.partition(partition.id)
+            writer.writePartitionID(partition.id)
             partition.range.encode(into: &writer)
-            writer.varint(UInt64(partition.generation))
-            writer.u8(UInt8(partition.replicas.count))
-            for replica in partition.replicas { writer.replica(replica) }
+            writer.writeVarint(UInt64(partition.generation))
+            writer.writeU8(UInt8(partition.replicas.count))
+            for replica in partition.replicas { writer.writeReplicaID(replica) }
         }
     }
 
@@ -38,51 +38,51 @@ extension PartitionMap {
     /// Decodes a map and rejects one that violates an invariant.
     public init(from reader: inout ByteReader) throws(DecodingError) {
         self.init()
-        guard try reader.u8() == Self.format else { throw DecodingError(offset: reader.offset - 1) }
-        self.version = try reader.varint()
-        self.nextPartition = try reader.partition()
-        try Self.require(self.version < .max / 2 && self.nextPartition.number < .max / 2, reader)
-        try Self.require(self.nextPartition > .catalog, reader)
-        for _ in 0..<(try reader.count()) {
-            let table = try Self.table(from: &reader)
+        guard try reader.readU8() == Self.format else { throw DecodingError(offset: reader.offset - 1) }
+        self.version = try reader.readVarint()
+        self.nextPartition = try reader.readPartitionID()
+        try Self.requireValidEncoding(self.version < .max / 2 && self.nextPartition.number < .max / 2, at: reader)
+        try Self.requireValidEncoding(self.nextPartition > .catalog, at: reader)
+        for _ in 0..<(try reader.readCount()) {
+            let table = try Self.decodeTable(from: &reader)
             if let last = self.tables.last {
-                try Self.require(last.table < table.table, reader)
+                try Self.requireValidEncoding(last.table < table.table, at: reader)
             }
             self.tables.append(table)
         }
-        self.rebuildPositions()
+        self.rebuildPartitionLookup()
         for (left, right) in zip(self.positions, self.positions.dropFirst()) {
-            try Self.require(left.id < right.id, reader)
+            try Self.requireValidEncoding(left.id < right.id, at: reader)
         }
         if let first = self.positions.first, let last = self.positions.last {
-            try Self.require(first.id > .catalog && last.id < self.nextPartition, reader)
+            try Self.requireValidEncoding(first.id > .catalog && last.id < self.nextPartition, at: reader)
         }
     }
 
-    private static func table(
+    private static func decodeTable(
         from reader: inout ByteReader
     ) throws(DecodingError) -> TablePartitions {
         var table = TablePartitions(
-            table: TableID(try reader.u64()),
-            firstPlaced: try reader.partition(),
-            partitions: try Self.partitions(from: &reader)
+            table: TableID(try reader.readU64()),
+            firstPlaced: try reader.readPartitionID(),
+            partitions: try Self.decodePartitions(from: &reader)
         )
-        table.inactive = try Self.partitions(from: &reader)
-        try Self.require(table.coversAllKeys, reader)
+        table.inactive = try Self.decodePartitions(from: &reader)
+        try Self.requireValidEncoding(table.coversAllKeys, at: reader)
         return table
     }
 
-    private static func partitions(
+    private static func decodePartitions(
         from reader: inout ByteReader
     ) throws(DecodingError) -> [PlacedPartition] {
-        let count = try reader.count()
-        try Self.require(count <= PlacementLimits.partitionsPerTableMax, reader)
+        let count = try reader.readCount()
+        try Self.requireValidEncoding(count <= PlacementLimits.partitionsPerTableMax, at: reader)
         var partitions: [PlacedPartition] = []
         for _ in 0..<count {
-            let id = try reader.partition()
+            let id = try reader.readPartitionID()
             let range = try KeyRange(from: &reader)
-            let generation = UInt32(clamping: try reader.varint())
-            let replicas = try Self.replicas(from: &reader)
+            let generation = UInt32(clamping: try reader.readVarint())
+            let replicas = try Self.decodeReplicas(from: &reader)
             partitions.append(
                 PlacedPartition(id: id, range: range, replicas: replicas, generation: generation)
             )
@@ -90,18 +90,18 @@ extension PartitionMap {
         return partitions
     }
 
-    private static func replicas(
+    private static func decodeReplicas(
         from reader: inout ByteReader
     ) throws(DecodingError) -> [ReplicaID] {
-        let count = Int(try reader.u8())
-        try Self.require(count <= PlacementLimits.replicasMax, reader)
+        let count = Int(try reader.readU8())
+        try Self.requireValidEncoding(count <= PlacementLimits.replicasMax, at: reader)
         var replicas: [ReplicaID] = []
-        for _ in 0..<count { replicas.append(try reader.replica()) }
-        try Self.require(Self.isValidReplicaSet(replicas), reader)
+        for _ in 0..<count { replicas.append(try reader.readReplicaID()) }
+        try Self.requireValidEncoding(Self.isValidReplicaSet(replicas), at: reader)
         return replicas
     }
 
-    private static func require(_ holds: Bool, _ reader: ByteReader) throws(DecodingError) {
+    private static func requireValidEncoding(_ holds: Bool, at reader: ByteReader) throws(DecodingError) {
         guard holds else { throw DecodingError(offset: reader.offset) }
     }
 

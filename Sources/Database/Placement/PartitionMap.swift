@@ -13,7 +13,7 @@ public import Primitives
 /// so far, so that leaders stay even however few partitions there are.
 public struct PartitionMap: Equatable, Sendable {
     /// Where a partition stands in `tables`.
-    struct Position: Equatable, Sendable {
+    struct PartitionPosition: Equatable, Sendable {
         var id: PartitionID
         var table: Int
         var partition: Int
@@ -25,7 +25,7 @@ public struct PartitionMap: Equatable, Sendable {
     /// The number of the next partition to be made; 0 is the catalog's own.
     public internal(set) var nextPartition = PartitionID(1)
     /// Sorted by partition; follows from `tables`.
-    var positions: [Position] = []
+    var positions: [PartitionPosition] = []
 
     /// A map without tables.
     public init() {}
@@ -34,39 +34,39 @@ public struct PartitionMap: Equatable, Sendable {
 
     /// Returns a table's serving partitions in key order.
     public func partitions(of table: TableID) -> [PlacedPartition]? {
-        self.index(of: table).map { self.tables[$0].partitions }
+        self.tablePosition(of: table).map { self.tables[$0].partitions }
     }
 
     /// Returns all Raft groups of a table, including children being filled and retired parents.
     public func raftGroups(of table: TableID) -> [PlacedPartition]? {
-        self.index(of: table).map { self.tables[$0].groups }
+        self.tablePosition(of: table).map { self.tables[$0].groups }
     }
 
     /// The partition that holds a storage key, or nil when the map does not know the table.
     public func partition(of table: TableID, holding key: [UInt8]) -> PlacedPartition? {
-        guard let index = self.index(of: table) else { return nil }
-        return self.tables[index].partitions[self.tables[index].partitionIndex { $0.isAbove(key) }]
+        guard let index = self.tablePosition(of: table) else { return nil }
+        return self.tables[index].partitions[self.tables[index].searchPartitionIndex { $0.isAfterKey(key) }]
     }
 
     /// Returns only the id of the partition that holds a storage key, which avoids a copy.
     public func partitionID(of table: TableID, holding key: [UInt8]) -> PartitionID? {
-        guard let index = self.index(of: table) else { return nil }
-        return self.tables[index].partitions[self.tables[index].partitionIndex { $0.isAbove(key) }].id
+        guard let index = self.tablePosition(of: table) else { return nil }
+        return self.tables[index].partitions[self.tables[index].searchPartitionIndex { $0.isAfterKey(key) }].id
     }
 
     /// The partition that holds the first keys of a token.
-    public func partition(of table: TableID, for token: Token) -> PlacedPartition? {
-        guard let index = self.index(of: table) else { return nil }
-        return self.tables[index].partitions[self.tables[index].partitionIndex { KeyBoundary(token) < $0 }]
+    public func partition(of table: TableID, for token: HashToken) -> PlacedPartition? {
+        guard let index = self.tablePosition(of: table) else { return nil }
+        return self.tables[index].partitions[self.tables[index].searchPartitionIndex { KeyBoundary(token) < $0 }]
     }
 
     /// Returns the serving partitions that overlap a range, in key order.
     public func partitions(of table: TableID, overlapping range: KeyRange)
         -> ArraySlice<PlacedPartition>
     {
-        guard let index = self.index(of: table) else { return [] }
-        let first = self.tables[index].partitionIndex { range.start < $0 }
-        let last = self.tables[index].partitionIndex { start in range.end.map { $0 <= start } ?? false }
+        guard let index = self.tablePosition(of: table) else { return [] }
+        let first = self.tables[index].searchPartitionIndex { range.start < $0 }
+        let last = self.tables[index].searchPartitionIndex { start in range.end.map { $0 <= start } ?? false }
         return self.tables[index].partitions[first...last]
     }
 
@@ -77,11 +77,11 @@ public struct PartitionMap: Equatable, Sendable {
     }
 
     /// Whether requests are routed to a partition.
-    public func serves(_ id: PartitionID) -> Bool { self.servingIndex(of: id) != nil }
+    public func isServing(_ id: PartitionID) -> Bool { self.servingIndex(of: id) != nil }
 
     /// The first partition that a table was placed with.
     public func firstInitialPartition(of table: TableID) -> PartitionID? {
-        self.index(of: table).map { self.tables[$0].firstPlaced }
+        self.tablePosition(of: table).map { self.tables[$0].firstPlaced }
     }
 
     public func table(of id: PartitionID) -> TableID? {
@@ -107,11 +107,11 @@ public struct PartitionMap: Equatable, Sendable {
     public func replicaCount(of node: NodeID) -> Int { self.count { $0.isReplicated(on: node) } }
 
     /// The token at which the ring places a partition.
-    public static func placementToken(table: TableID, range: KeyRange) -> Token {
+    public static func placementToken(table: TableID, range: KeyRange) -> HashToken {
         var writer = ByteWriter(reserving: 16)
-        writer.u64(table.number)
-        writer.u64(range.start.token)
-        writer.raw(range.start.rest)
+        writer.writeU64(table.number)
+        writer.writeU64(range.start.token)
+        writer.writeRawBytes(range.start.rest)
         return XXHash64.hash(writer.bytes)
     }
 
@@ -135,17 +135,17 @@ public struct PartitionMap: Equatable, Sendable {
         let slot = self.insertionIndex(of: table)
         precondition(slot == self.tables.count || self.tables[slot].table != table)
         let ranges = KeyRange.splitEvenly(partitionCount)
-        let partitions = self.placePartitions(ranges, of: table, replicaCount, ring, incarnations)
+        let partitions = self.placePartitions(ranges, of: table, replicaCount: replicaCount, ring: ring, incarnations: incarnations)
         self.tables.insert(
             TablePartitions(table: table, firstPlaced: partitions[0].id, partitions: partitions),
             at: slot
         )
-        self.finishChange()
+        self.bumpVersionAndReindex()
         return partitions
     }
 
     /// Adds inactive child partitions that will take over these ranges.
-    public mutating func addChildren(
+    public mutating func addChildPartitions(
         of table: TableID,
         _ ranges: [KeyRange],
         generation: UInt32,
@@ -153,11 +153,11 @@ public struct PartitionMap: Equatable, Sendable {
         ring: HashRing,
         incarnations: [ReplicaID]
     ) -> [PlacedPartition] {
-        guard let index = self.index(of: table) else { preconditionFailure("heirs of no table") }
-        var children = self.placePartitions(ranges, of: table, replicaCount, ring, incarnations)
+        guard let index = self.tablePosition(of: table) else { preconditionFailure("heirs of no table") }
+        var children = self.placePartitions(ranges, of: table, replicaCount: replicaCount, ring: ring, incarnations: incarnations)
         for slot in children.indices { children[slot].generation = generation }
         self.tables[index].inactive += children
-        self.finishChange()
+        self.bumpVersionAndReindex()
         return children
     }
 
@@ -171,33 +171,33 @@ public struct PartitionMap: Equatable, Sendable {
         table.partitions.replaceSubrange(slots, with: serving)
         precondition(table.coversAllKeys, "heirs have the keys of their parents")
         self.tables[first.table] = table
-        self.finishChange()
+        self.bumpVersionAndReindex()
     }
 
     /// Removes a partition that does not serve.
-    public mutating func removeInactive(_ id: PartitionID) {
+    public mutating func removeInactivePartition(_ id: PartitionID) {
         guard let position = self.position(of: id) else { return }
         self.tables[position.table].inactive.removeAll { $0.id == id }
-        self.finishChange()
+        self.bumpVersionAndReindex()
     }
 
     /// Removes a table and returns what its partitions were; none when it is unknown.
     public mutating func removeTable(_ table: TableID) -> [PlacedPartition] {
-        guard let index = self.index(of: table) else { return [] }
+        guard let index = self.tablePosition(of: table) else { return [] }
         let removed = self.tables.remove(at: index)
-        self.finishChange()
+        self.bumpVersionAndReindex()
         return removed.groups
     }
 
     /// Takes a table with its partitions over from another map of the region.
     public mutating func moveTable(_ table: TableID, from other: inout PartitionMap) {
-        guard let index = other.index(of: table) else { return }
-        precondition(self.index(of: table) == nil, "a table has one place")
+        guard let index = other.tablePosition(of: table) else { return }
+        precondition(self.tablePosition(of: table) == nil, "a table has one place")
         let moved = other.tables.remove(at: index)
-        other.finishChange()
+        other.bumpVersionAndReindex()
         self.tables.insert(moved, at: self.insertionIndex(of: table))
         self.nextPartition = max(self.nextPartition, other.nextPartition)
-        self.finishChange()
+        self.bumpVersionAndReindex()
     }
 
     /// Replaces the replicas of one partition, the first being the preferred leader.
@@ -207,7 +207,7 @@ public struct PartitionMap: Equatable, Sendable {
         precondition(Self.isValidReplicaSet(replicas))
         guard let position = self.position(of: id) else { return false }
         self.tables[position.table][group: position.partition].replicas = replicas
-        self.finishChange()
+        self.bumpVersionAndReindex()
         return true
     }
 
@@ -226,7 +226,7 @@ public struct PartitionMap: Equatable, Sendable {
             self.tables[position.table][group: position.partition].replicas[slot] = replica
             changed.append(position.id)
         }
-        if !changed.isEmpty { self.finishChange() }
+        if !changed.isEmpty { self.bumpVersionAndReindex() }
         return changed
     }
 
@@ -236,9 +236,9 @@ public struct PartitionMap: Equatable, Sendable {
     private mutating func placePartitions(
         _ ranges: [KeyRange],
         of table: TableID,
-        _ replicaCount: Int,
-        _ ring: HashRing,
-        _ incarnations: [ReplicaID]
+        replicaCount: Int,
+        ring: HashRing,
+        incarnations: [ReplicaID]
     ) -> [PlacedPartition] {
         precondition(!ring.members.isEmpty, "a ring without nodes")
         precondition(replicaCount >= 1 && replicaCount <= PlacementLimits.replicasMax)
@@ -291,16 +291,16 @@ public struct PartitionMap: Equatable, Sendable {
             }
     }
 
-    private mutating func finishChange() {
+    private mutating func bumpVersionAndReindex() {
         self.version += 1
-        self.rebuildPositions()
+        self.rebuildPartitionLookup()
     }
 
-    mutating func rebuildPositions() {
-        var positions: [Position] = []
+    mutating func rebuildPartitionLookup() {
+        var positions: [PartitionPosition] = []
         for (index, table) in self.tables.enumerated() {
             for (number, partition) in table.groups.enumerated() {
-                positions.append(Position(id: partition.id, table: index, partition: number))
+                positions.append(PartitionPosition(id: partition.id, table: index, partition: number))
             }
         }
         positions.sort { $0.id < $1.id }
@@ -311,7 +311,7 @@ public struct PartitionMap: Equatable, Sendable {
         self.tables.reduce(0) { $0 + $1.partitions.count(where: matches) }
     }
 
-    private func index(of table: TableID) -> Int? {
+    private func tablePosition(of table: TableID) -> Int? {
         let slot = self.insertionIndex(of: table)
         return slot < self.tables.count && self.tables[slot].table == table ? slot : nil
     }
@@ -320,7 +320,7 @@ public struct PartitionMap: Equatable, Sendable {
         self.tables.indices.bisect { self.tables[$0].table >= table }
     }
 
-    private func position(of id: PartitionID) -> Position? {
+    private func position(of id: PartitionID) -> PartitionPosition? {
         let slot = self.positions.indices.bisect { self.positions[$0].id >= id }
         guard slot < self.positions.count, self.positions[slot].id == id else { return nil }
         return self.positions[slot]

@@ -24,7 +24,7 @@ public struct Configuration: Hashable, Sendable {
         self.voters.contains(replica) || self.learners.contains(replica)
     }
 
-    /// No member twice, at least one voter, no more members than the limit.
+    /// Whether there is a voter, no member occurs twice, and the member count is within the limit.
     public var isValid: Bool {
         let members = self.voters + self.learners
         guard !self.voters.isEmpty, members.count <= ConsensusLimits.membersMax else {
@@ -37,7 +37,7 @@ public struct Configuration: Hashable, Sendable {
     /// they differ in at most one voter (thesis §4.1).
     ///
     /// Learners do not matter.
-    public func overlaps(_ other: Configuration) -> Bool {
+    public func majoritiesOverlap(with other: Configuration) -> Bool {
         let added = other.voters.count { !self.voters.contains($0) }
         let removed = self.voters.count { !other.voters.contains($0) }
         return added + removed <= 1
@@ -47,16 +47,16 @@ public struct Configuration: Hashable, Sendable {
 extension Configuration {
     public func encode(into writer: inout ByteWriter) {
         for members in [self.voters, self.learners] {
-            writer.varint(UInt64(members.count))
-            for member in members { writer.replica(member) }
+            writer.writeVarint(UInt64(members.count))
+            for member in members { writer.writeReplicaID(member) }
         }
-        writer.varint(self.epoch)
+        writer.writeVarint(self.epoch)
     }
 
     public init(decoding reader: inout ByteReader) throws(DecodingError) {
         let start = reader.offset
-        self.init(voters: try Self.members(&reader), learners: try Self.members(&reader))
-        self.epoch = try reader.varint()
+        self.init(voters: try Self.decodeMembers(&reader), learners: try Self.decodeMembers(&reader))
+        self.epoch = try reader.readVarint()
         guard self.isValid else { throw DecodingError(offset: start) }
     }
 
@@ -74,14 +74,14 @@ extension Configuration {
         guard reader.isAtEnd else { throw DecodingError(offset: reader.offset) }
     }
 
-    private static func members(_ reader: inout ByteReader) throws(DecodingError) -> [ReplicaID] {
-        let count = try reader.count()
+    private static func decodeMembers(_ reader: inout ByteReader) throws(DecodingError) -> [ReplicaID] {
+        let count = try reader.readCount()
         guard count <= ConsensusLimits.membersMax else {
             throw DecodingError(offset: reader.offset)
         }
         var members: [ReplicaID] = []
         members.reserveCapacity(count)
-        for _ in 0..<count { members.append(try reader.replica()) }
+        for _ in 0..<count { members.append(try reader.readReplicaID()) }
         return members
     }
 }

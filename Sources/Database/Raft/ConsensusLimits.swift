@@ -27,10 +27,9 @@ public enum ConsensusLimits {
     /// A leader rejects proposals while this many bytes of its own term are uncommitted.
     static let uncommittedBytesMax = 16 << 20
     static let uncommittedEntriesMax = 16_384
-    /// Beyond this the tail kept in memory drops what is applied, even if a follower still lacks
-    /// it.
+    /// The cache size above which applied entries are evicted, even if a follower still lacks them.
     static let cacheBytesMax = 4 << 20
-    /// An emptied tail keeps room for this many entries, and gives back more.
+    /// The array capacity above which an emptied cache frees its memory.
     static let cacheCapacityIdleMax = 8
 
     // MARK: Messages
@@ -43,7 +42,8 @@ public enum ConsensusLimits {
     public static let inflightMessagesMax = 32
     /// The bytes of committed entries that one flush reads from storage to apply.
     static let applyBytesMax = 1 << 20
-    /// Positions that one search for a common prefix inspects before it settles for a guess.
+    /// The number of positions that a search for a common prefix inspects before it returns a
+    /// guess.
     static let hintScanMax = 128
 
     // MARK: Membership

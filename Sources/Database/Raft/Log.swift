@@ -6,10 +6,10 @@ import Primitives
 /// is about to be sent or applied. Everything before it is read through ``LogStorage``. An idle
 /// replica's tail is empty, which is what makes thousands of them cheap.
 struct Log: Sendable {
-    /// The entry before the first available one; known because a snapshot or compaction said so.
+    /// The position before the first available entry, as set by a snapshot or compaction.
     private(set) var base: LogPosition
     private(set) var last: LogPosition
-    /// Contiguous and ending at `last`, or empty.
+    /// The cached entries, which are contiguous and end at `last`.
     private(set) var tail: [Entry] = []
     private(set) var tailBytes = 0
     /// The last entry that was handed to the host to be made durable.
@@ -37,7 +37,7 @@ struct Log: Sendable {
         if index == self.last.index { return self.last.term }
         if index == self.base.index { return self.base.term }
         guard index > self.base.index, index < self.last.index else { return nil }
-        if index >= self.tailFirst { return self.tail[self.offset(of: index)].term }
+        if index >= self.tailFirst { return self.tail[self.tailOffset(of: index)].term }
         return storage.term(at: index)
     }
 
@@ -65,8 +65,8 @@ struct Log: Sendable {
             precondition(entries.count <= until.next.distance(from: from))
             return entries
         }
-        let start = self.offset(of: from)
-        let limit = min(self.offset(of: through), start + min(countMax, self.tail.count) - 1)
+        let start = self.tailOffset(of: from)
+        let limit = min(self.tailOffset(of: through), start + min(countMax, self.tail.count) - 1)
         var end = start
         var bytes = self.tail[start].size
         while end < limit, bytes + self.tail[end + 1].size <= bytesMax {
@@ -76,7 +76,7 @@ struct Log: Sendable {
         return Array(self.tail[start...end])
     }
 
-    private func offset(of index: LogIndex) -> Int { index.distance(from: self.tailFirst) }
+    private func tailOffset(of index: LogIndex) -> Int { index.distance(from: self.tailFirst) }
 
     // MARK: Growing
 
@@ -97,7 +97,7 @@ struct Log: Sendable {
             self.tail.removeAll()
             self.tailBytes = 0
         } else {
-            self.removeFromTail(self.offset(of: index)..<self.tail.count)
+            self.removeFromTail(self.tailOffset(of: index)..<self.tail.count)
         }
         self.last = previous
         if index <= self.flushed {
@@ -107,25 +107,25 @@ struct Log: Sendable {
         }
     }
 
-    /// Hands everything appended since the last time to the host.
+    /// Emits the effects that persist all entries appended since the last flush.
     mutating func flush(into effects: inout [RaftEffect]) {
         guard self.flushed < self.last.index else { return }
         if let index = self.truncatedFrom {
             effects.append(.truncate(from: index))
             self.truncatedFrom = nil
         }
-        let start = self.offset(of: self.flushed.next)
+        let start = self.tailOffset(of: self.flushed.next)
         effects.append(.append(start == 0 ? self.tail : Array(self.tail[start...])))
         self.flushed = self.last.index
     }
 
     // MARK: Shrinking
 
-    /// A new turn has begun, so the host has made durable what it was handed before.
-    mutating func turnBegan() { self.visible = self.flushed }
+    /// Records at the start of a turn that all flushed entries are durable.
+    mutating func markFlushedAsDurable() { self.visible = self.flushed }
 
-    /// Forgets the tail up to `index`, as far as storage shows it.
-    mutating func trim(through index: LogIndex) {
+    /// Evicts the cached entries up to `index` that are visible in storage.
+    mutating func evictCachedEntries(through index: LogIndex) {
         let end = min(index, self.visible)
         guard end >= self.tailFirst else { return }
         let count = min(self.tail.count, end.next.distance(from: self.tailFirst))
@@ -146,7 +146,7 @@ struct Log: Sendable {
         self.tail.removeSubrange(offsets)
     }
 
-    /// Entries through `position` are gone from storage.
+    /// Records that the entries through `position` were deleted from storage.
     mutating func compact(through position: LogPosition) {
         precondition(position.index > self.base.index && position.index <= self.last.index)
         self.base = position
@@ -183,7 +183,7 @@ struct Log: Sendable {
 
     /// Checks that the last `countMax` durable entries are contiguous, ordered by term and match
     /// the log.
-    func checkDurable(countMax: Int, _ storage: some LogStorage) -> [String] {
+    func checkDurableEntries(countMax: Int, _ storage: some LogStorage) -> [String] {
         var broken = InvariantViolations()
         guard self.truncatedFrom == nil, self.visible > self.base.index else { return [] }
         let count = min(countMax, self.visible.distance(from: self.base.index))

@@ -13,7 +13,7 @@ public enum RaftEffect: Equatable, Sendable {
     case truncate(from: LogIndex)
     /// Make these entries durable; they follow the log's last entry.
     case append([Entry])
-    /// Remember this term, and whom it was voted for in it.
+    /// Persist this term and the vote cast in it.
     case setVote(Term, votedFor: ReplicaID?)
     case send(ReplicaID, RaftMessage)
     /// Apply these committed entries, which are delivered once and in order.
@@ -25,10 +25,9 @@ public enum RaftEffect: Equatable, Sendable {
     case becameLeader(Term)
     /// Proposals of an earlier leadership that were not applied may or may not commit later.
     case becameFollower(Term, leader: ReplicaID?)
-    /// ``Replica/configuration`` is another one, committed or not.
+    /// ``Replica/configuration`` has changed, possibly to an uncommitted one.
     case configurationChanged
-    /// The log no longer holds what this peer lacks: ship it the applied state, then report
-    /// `snapshotEnded`.
+    /// The entries that a peer lacks were compacted: send it a snapshot, then call `snapshotEnded`.
     case snapshotNeeded(to: ReplicaID)
 }
 
@@ -37,15 +36,17 @@ public enum ProposalError: Error, Equatable, Sendable {
     case notLeader(hint: ReplicaID?)
     /// Leadership is being transferred.
     case transferring(to: ReplicaID)
-    /// Too much waits to be committed; try later.
+    /// Too many entries are uncommitted; retry later.
     case backlogFull
     case payloadTooLarge
-    /// No entry of the leader's own term is committed yet, or another change is not (thesis §4.1;
-    /// the former closes the hole of "bug in single-server membership changes", 2015).
+    /// The leader has not committed an entry of its own term, or another change is uncommitted.
+    ///
+    /// See thesis §4.1. The first condition fixes the "bug in single-server membership changes"
+    /// (2015).
     case configurationPending
     /// More than one voter differs, a member occurs twice, or no voter is left.
     case configurationInvalid
-    /// A voter can only be made of a learner that has almost the whole log.
+    /// The learner lags too far behind to become a voter.
     case learnerBehind(ReplicaID)
     /// Not a voter of the group.
     case notVoter(ReplicaID)

@@ -15,86 +15,86 @@ extension RaftMessage {
     public func encode(into writer: inout ByteWriter) {
         switch self {
         case .append(let append):
-            writer.u8(Tag.append.rawValue)
+            writer.writeU8(Tag.append.rawValue)
             append.encode(into: &writer)
         case .appendResponse(let response):
             switch response.outcome {
             case .matched(let index):
-                writer.u8(Tag.matched.rawValue)
-                writer.varint(response.term.value)
-                writer.varint(index.value)
+                writer.writeU8(Tag.matched.rawValue)
+                writer.writeVarint(response.term.value)
+                writer.writeVarint(index.value)
             case .rejected(let previous, let hint):
-                writer.u8(Tag.rejected.rawValue)
-                writer.varint(response.term.value)
-                writer.varint(previous.value)
-                writer.position(hint)
+                writer.writeU8(Tag.rejected.rawValue)
+                writer.writeVarint(response.term.value)
+                writer.writeVarint(previous.value)
+                writer.writeLogPosition(hint)
             }
         case .requestVote(let request):
-            writer.u8(Tag.requestVote.rawValue)
-            writer.varint(request.term.value)
-            writer.position(request.last)
-            writer.bool(request.isPreVote)
-            writer.bool(request.isTransfer)
+            writer.writeU8(Tag.requestVote.rawValue)
+            writer.writeVarint(request.term.value)
+            writer.writeLogPosition(request.last)
+            writer.writeBool(request.isPreVote)
+            writer.writeBool(request.isTransfer)
         case .voteResponse(let response):
-            writer.u8(Tag.voteResponse.rawValue)
-            writer.varint(response.term.value)
-            writer.bool(response.isPreVote)
-            writer.bool(response.isGranted)
+            writer.writeU8(Tag.voteResponse.rawValue)
+            writer.writeVarint(response.term.value)
+            writer.writeBool(response.isPreVote)
+            writer.writeBool(response.isGranted)
         case .timeoutNow(let term):
-            writer.u8(Tag.timeoutNow.rawValue)
-            writer.varint(term.value)
+            writer.writeU8(Tag.timeoutNow.rawValue)
+            writer.writeVarint(term.value)
         case .resigned(let term):
-            writer.u8(Tag.resigned.rawValue)
-            writer.varint(term.value)
+            writer.writeU8(Tag.resigned.rawValue)
+            writer.writeVarint(term.value)
         }
     }
 
     /// Decodes and validates one message, so that no later check is needed.
     public init(decoding reader: inout ByteReader) throws(DecodingError) {
         let start = reader.offset
-        guard let tag = Tag(rawValue: try reader.u8()) else { throw DecodingError(offset: start) }
+        guard let tag = Tag(rawValue: try reader.readU8()) else { throw DecodingError(offset: start) }
         switch tag {
         case .append:
             self = .append(try Append(decoding: &reader))
         case .matched:
-            let term = try reader.term()
+            let term = try reader.readTerm()
             self = .appendResponse(
-                AppendResponse(term: term, outcome: .matched(try reader.index()))
+                AppendResponse(term: term, outcome: .matched(try reader.readLogIndex()))
             )
         case .rejected:
-            let term = try reader.term()
-            let previous = try reader.index()
-            let hint = try reader.position()
+            let term = try reader.readTerm()
+            let previous = try reader.readLogIndex()
+            let hint = try reader.readLogPosition()
             self = .appendResponse(
                 AppendResponse(term: term, outcome: .rejected(previous: previous, hint: hint))
             )
         case .requestVote:
-            let term = try reader.term()
-            let last = try reader.position()
-            let isPreVote = try reader.bool()
+            let term = try reader.readTerm()
+            let last = try reader.readLogPosition()
+            let isPreVote = try reader.readBool()
             self = .requestVote(
                 VoteRequest(
                     term: term,
                     last: last,
                     isPreVote: isPreVote,
-                    isTransfer: try reader.bool()
+                    isTransfer: try reader.readBool()
                 )
             )
         case .voteResponse:
-            let term = try reader.term()
-            let isPreVote = try reader.bool()
+            let term = try reader.readTerm()
+            let isPreVote = try reader.readBool()
             self = .voteResponse(
-                VoteResponse(term: term, isPreVote: isPreVote, isGranted: try reader.bool())
+                VoteResponse(term: term, isPreVote: isPreVote, isGranted: try reader.readBool())
             )
         case .timeoutNow:
-            self = .timeoutNow(try reader.term())
+            self = .timeoutNow(try reader.readTerm())
         case .resigned:
-            self = .resigned(try reader.term())
+            self = .resigned(try reader.readTerm())
         }
     }
 
-    fileprivate static func counter(_ reader: inout ByteReader) throws(DecodingError) -> UInt64 {
-        let value = try reader.varint()
+    fileprivate static func decodeTermOrIndex(_ reader: inout ByteReader) throws(DecodingError) -> UInt64 {
+        let value = try reader.readVarint()
         guard value <= Self.counterMax else { throw DecodingError(offset: reader.offset) }
         return value
     }
@@ -102,19 +102,19 @@ extension RaftMessage {
 
 extension RaftMessage.Append {
     fileprivate func encode(into writer: inout ByteWriter) {
-        writer.varint(self.term.value)
-        writer.position(self.previous)
-        writer.varint(self.commit.value)
-        writer.bool(self.wantsResponse)
-        writer.entries(self.entries)
+        writer.writeVarint(self.term.value)
+        writer.writeLogPosition(self.previous)
+        writer.writeVarint(self.commit.value)
+        writer.writeBool(self.wantsResponse)
+        writer.writeLogEntries(self.entries)
     }
 
     fileprivate init(decoding reader: inout ByteReader) throws(DecodingError) {
-        let term = try reader.term()
-        let previous = try reader.position()
-        let commit = try reader.index()
-        let wantsResponse = try reader.bool()
-        let entries = try reader.entries(after: previous, atMost: term)
+        let term = try reader.readTerm()
+        let previous = try reader.readLogPosition()
+        let commit = try reader.readLogIndex()
+        let wantsResponse = try reader.readBool()
+        let entries = try reader.readLogEntries(after: previous, atMost: term)
         self.init(
             term: term,
             previous: previous,
@@ -133,9 +133,9 @@ extension Entry {
         atMost termMax: Term
     ) throws(DecodingError) {
         let start = reader.offset
-        let term = try reader.term()
-        let kind = Kind(rawValue: try reader.u8())
-        let payload = try reader.block()
+        let term = try reader.readTerm()
+        let kind = Kind(rawValue: try reader.readU8())
+        let payload = try reader.readSizedBytes()
         guard let kind, term >= previous.term, term <= termMax,
             payload.count <= ConsensusLimits.payloadBytesMax
         else { throw DecodingError(offset: start) }
@@ -150,28 +150,28 @@ extension Entry {
 
 extension ByteWriter {
     /// Encodes contiguous entries without indexes; the reader must know the preceding position.
-    public mutating func entries(_ entries: [Entry]) {
-        self.varint(UInt64(entries.count))
+    public mutating func writeLogEntries(_ entries: [Entry]) {
+        self.writeVarint(UInt64(entries.count))
         for entry in entries {
-            self.varint(entry.term.value)
-            self.u8(entry.kind.rawValue)
-            self.block(entry.payload)
+            self.writeVarint(entry.term.value)
+            self.writeU8(entry.kind.rawValue)
+            self.writeSizedBytes(entry.payload)
         }
     }
 
-    public mutating func position(_ position: LogPosition) {
-        self.varint(position.index.value)
-        self.varint(position.term.value)
+    public mutating func writeLogPosition(_ position: LogPosition) {
+        self.writeVarint(position.index.value)
+        self.writeVarint(position.term.value)
     }
 }
 
 extension ByteReader {
     /// Entries that follow `previous` in a leader's log of term `termMax`.
-    public mutating func entries(
+    public mutating func readLogEntries(
         after previous: LogPosition,
         atMost termMax: Term
     ) throws(DecodingError) -> [Entry] {
-        let count = try self.count()
+        let count = try self.readCount()
         guard count <= ConsensusLimits.appendEntriesMax, previous.term <= termMax else {
             throw DecodingError(offset: self.offset)
         }
@@ -186,16 +186,16 @@ extension ByteReader {
         return entries
     }
 
-    fileprivate mutating func term() throws(DecodingError) -> Term {
-        Term(try RaftMessage.counter(&self))
+    fileprivate mutating func readTerm() throws(DecodingError) -> Term {
+        Term(try RaftMessage.decodeTermOrIndex(&self))
     }
 
-    fileprivate mutating func index() throws(DecodingError) -> LogIndex {
-        LogIndex(try RaftMessage.counter(&self))
+    fileprivate mutating func readLogIndex() throws(DecodingError) -> LogIndex {
+        LogIndex(try RaftMessage.decodeTermOrIndex(&self))
     }
 
-    public mutating func position() throws(DecodingError) -> LogPosition {
-        let index = try self.index()
-        return LogPosition(index: index, term: try self.term())
+    public mutating func readLogPosition() throws(DecodingError) -> LogPosition {
+        let index = try self.readLogIndex()
+        return LogPosition(index: index, term: try self.readTerm())
     }
 }

@@ -66,7 +66,7 @@ public enum RaftMessage: Equatable, Sendable {
         public var last: LogPosition
         /// Asks only whether a vote would be given, and changes nothing (thesis §9.6).
         public var isPreVote: Bool
-        /// The leader asked for this election, so that its lease does not stand against it.
+        /// Whether the leader requested this election, so that its lease does not block it.
         public var isTransfer: Bool
 
         public init(term: Term, last: LogPosition, isPreVote: Bool, isTransfer: Bool) {

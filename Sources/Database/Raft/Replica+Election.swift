@@ -5,11 +5,11 @@ public import Primitives
 extension Replica {
     // MARK: Starting one
 
-    /// The leader's node is gone and this node's promise to it has expired.
+    /// Handles the loss of the leader's node, once the lease granted to it has expired.
     ///
     /// The voters campaign one after the other, in their order after the lost leader, so that one
     /// election suffices and the leaders of many groups spread over the survivors.
-    public mutating func leaderLost(now: Instant, into effects: inout [RaftEffect]) {
+    public mutating func handleLeaderLost(now: Instant, into effects: inout [RaftEffect]) {
         guard case .follower(let leader, let planned) = self.role else { return }
         guard self.isVoter else {
             self.becomeFollower(self.term, leader: nil, into: &effects)
@@ -17,18 +17,18 @@ extension Replica {
         }
         let rank = self.campaignRank(after: leader)
         var campaignAt = now + UInt64(rank) * ConsensusLimits.campaignStagger
-        if rank > 0 { campaignAt = campaignAt + self.jitter(ConsensusLimits.campaignStagger / 2) }
+        if rank > 0 { campaignAt = campaignAt + self.randomJitter(below: ConsensusLimits.campaignStagger / 2) }
         self.becomeFollower(self.term, leader: nil, into: &effects)
         self.role = .follower(leader: nil, campaignAt: min(planned ?? campaignAt, campaignAt))
         self.campaignIfDue(now: now, into: &effects)
     }
 
-    /// The leader of this term was given up for lost and is heard of again; the host is about to
-    /// renew its promise to it.
+    /// Follows this term's leader again after it was declared lost, before the host renews its
+    /// lease.
     ///
-    /// Any election that this replica prepares is off. One that has begun goes on: the leader of an
-    /// earlier term cannot return.
-    public mutating func leaderReturned(_ leader: ReplicaID, into effects: inout [RaftEffect]) {
+    /// A scheduled campaign or a pre-vote is cancelled. A real election continues, because the
+    /// leader of an earlier term cannot return.
+    public mutating func handleLeaderReturned(_ leader: ReplicaID, into effects: inout [RaftEffect]) {
         switch self.role {
         case .follower(leader: nil, _), .preCandidate:
             self.becomeFollower(self.term, leader: leader, into: &effects)
@@ -43,7 +43,7 @@ extension Replica {
     public mutating func campaign(now: Instant, into effects: inout [RaftEffect]) {
         guard self.isVoter, self.leader == nil else { return }
         self.becomeCandidate(isTransfer: false, into: &effects)
-        self.armRetry(now: now)
+        self.scheduleElectionRetry(now: now)
     }
 
     /// Campaigns, or repeats an election that found no majority, once it is time to.
@@ -51,10 +51,10 @@ extension Replica {
         guard self.isVoter else { return }
         switch self.role {
         case .follower(leader: nil, let campaignAt):
-            guard let campaignAt else { return self.armCampaign(now: now) }
+            guard let campaignAt else { return self.scheduleCampaign(now: now) }
             if campaignAt <= now { self.becomePreCandidate(now: now, into: &effects) }
         case .preCandidate(_, let retryAt), .candidate(_, _, let retryAt):
-            guard let retryAt else { return self.armRetry(now: now) }
+            guard let retryAt else { return self.scheduleElectionRetry(now: now) }
             if retryAt <= now { self.becomePreCandidate(now: now, into: &effects) }
         case .follower, .leader:
             return
@@ -62,7 +62,7 @@ extension Replica {
     }
 
     /// Schedules a campaign after the election timeout, staggered by rank.
-    private mutating func armCampaign(now: Instant) {
+    private mutating func scheduleCampaign(now: Instant) {
         let rank = UInt64(self.campaignRank(after: nil))
         var wait = rank * ConsensusLimits.campaignStagger
         if self.isLeaderGone {
@@ -70,11 +70,11 @@ extension Replica {
         } else {
             wait += ConsensusLimits.electionTimeout
         }
-        wait += self.jitter(ConsensusLimits.campaignStagger)
+        wait += self.randomJitter(below: ConsensusLimits.campaignStagger)
         self.role = .follower(leader: nil, campaignAt: now + wait)
     }
 
-    private mutating func armRetry(now: Instant) {
+    private mutating func scheduleElectionRetry(now: Instant) {
         switch self.role {
         case .preCandidate(let granted, _):
             var wait = ConsensusLimits.preVoteRetryMin
@@ -82,11 +82,11 @@ extension Replica {
                 wait *= 2
             }
             wait = min(wait, ConsensusLimits.preVoteRetryMax)
-            let retryAt = now + wait + self.jitter(wait / 2)
+            let retryAt = now + wait + self.randomJitter(below: wait / 2)
             self.role = .preCandidate(granted: granted, retryAt: retryAt)
         case .candidate(let granted, let isTransfer, _):
             let wait = ConsensusLimits.electionTimeout
-            let retryAt = now + wait + self.jitter(wait / 2)
+            let retryAt = now + wait + self.randomJitter(below: wait / 2)
             self.role = .candidate(granted: granted, isTransfer: isTransfer, retryAt: retryAt)
         case .follower, .leader:
             return
@@ -101,7 +101,7 @@ extension Replica {
         return (own - lost + voters.count) % voters.count - 1
     }
 
-    private mutating func jitter(_ bound: Nanoseconds) -> Nanoseconds { self.random.below(bound) }
+    private mutating func randomJitter(below bound: Nanoseconds) -> Nanoseconds { self.random.next(below: bound) }
 
     // MARK: Becoming
 
@@ -111,7 +111,7 @@ extension Replica {
             self.failedPreVotes += 1
         }
         self.role = .preCandidate(granted: [self.id], retryAt: nil)
-        self.armRetry(now: now)
+        self.scheduleElectionRetry(now: now)
         if self.hasMajority([self.id]) {
             self.becomeCandidate(isTransfer: false, into: &effects)
             return
@@ -135,7 +135,8 @@ extension Replica {
         self.requestVotes(of: self.configuration.voters, into: &effects)
     }
 
-    /// Asks `voters` in whatever election is going on; also again, after a lost connection.
+    /// Sends the current election's request to `voters`; also used to resend it after a
+    /// reconnection.
     func requestVotes(of voters: [ReplicaID], into effects: inout [RaftEffect]) {
         var request = RaftMessage.VoteRequest(
             term: self.term,
@@ -166,7 +167,7 @@ extension Replica {
         into effects: inout [RaftEffect]
     ) {
         let isGranted = self.mayVote(request, for: candidate, leaseHeld: leaseHeld)
-        func response(in term: Term) -> RaftEffect {
+        func makeVoteResponse(in term: Term) -> RaftEffect {
             .send(
                 candidate,
                 .voteResponse(.init(term: term, isPreVote: request.isPreVote, isGranted: isGranted))
@@ -175,18 +176,18 @@ extension Replica {
         if request.isPreVote {
             // An idle leader is silent, so it must probe a member that missed its election.
             if self.isLeader, let peer = self.peers.firstIndex(where: { $0.peer == candidate }) {
-                self.peers[peer].leaderMissed()
+                self.peers[peer].probeLeaderlessPeer()
             }
             // Another member has lost the leader, so check that it still leads.
             if leaseHeld, !isGranted, candidate != self.leader { self.probeLeader(into: &effects) }
-            return effects.append(response(in: isGranted ? request.term : self.term))
+            return effects.append(makeVoteResponse(in: isGranted ? request.term : self.term))
         }
         guard isGranted else {
             // A request that a lease forbids must not even spread its term (thesis §4.2.3).
-            if self.leaseAllows(request, by: candidate, leaseHeld: leaseHeld) {
-                self.adopt(request.term, into: &effects)
+            if self.leaseAllowsVote(request, by: candidate, leaseHeld: leaseHeld) {
+                self.stepDownIfHigherTerm(request.term, into: &effects)
             }
-            return effects.append(response(in: self.term))
+            return effects.append(makeVoteResponse(in: self.term))
         }
         if request.term > self.term {
             self.becomeFollower(request.term, leader: nil, votingFor: candidate, into: &effects)
@@ -197,12 +198,12 @@ extension Replica {
         // After granting a vote, wait for the outcome before campaigning. A late duplicate of a
         // request that has already produced a leader changes nothing.
         if self.leader == nil { self.role = .follower(leader: nil, campaignAt: nil) }
-        effects.append(response(in: self.term))
+        effects.append(makeVoteResponse(in: self.term))
     }
 
     /// Returns true if no lease is held, the election is a transfer, or the leaseholder is
     /// campaigning.
-    private func leaseAllows(
+    private func leaseAllowsVote(
         _ request: RaftMessage.VoteRequest,
         by candidate: ReplicaID,
         leaseHeld: Bool
@@ -215,11 +216,11 @@ extension Replica {
         for candidate: ReplicaID,
         leaseHeld: Bool
     ) -> Bool {
-        guard self.leaseAllows(request, by: candidate, leaseHeld: leaseHeld),
+        guard self.leaseAllowsVote(request, by: candidate, leaseHeld: leaseHeld),
             request.last.isAtLeastAsUpToDate(as: self.log.last) || self.bug == .shorterLogElected
         else { return false }
         if request.isPreVote {
-            // A leader that could be replaced steps down on its own account (`tick`).
+            // A leader grants no pre-vote. If it has lost its majority, it steps down in `tick`.
             return request.term > self.term && !self.isLeader
         }
         if request.term > self.term { return true }
@@ -237,7 +238,7 @@ extension Replica {
         case .preCandidate, .candidate: break
         }
         let isFuture = response.isPreVote && response.isGranted
-        if !isFuture { self.adopt(response.term, into: &effects) }
+        if !isFuture { self.stepDownIfHigherTerm(response.term, into: &effects) }
         guard response.isGranted else { return }
         switch self.role {
         case .preCandidate(var granted, let retryAt):

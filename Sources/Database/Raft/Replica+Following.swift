@@ -14,7 +14,7 @@ extension Replica {
         guard append.term >= self.term else {
             // The former leader needs only the response's term.
             let rejection = Outcome.rejected(previous: append.previous.index, hint: self.log.last)
-            return self.respond(rejection, to: leader, into: &effects)
+            return self.sendAppendResponse(rejection, to: leader, into: &effects)
         }
         precondition(append.term > self.term || !self.isLeader, "two leaders in one term")
         if append.term > self.term || self.leader != leader {
@@ -22,21 +22,22 @@ extension Replica {
             self.becomeFollower(append.term, leader: leader, into: &effects)
         }
         guard self.logMatches(at: append.previous, storage) else {
-            // Not of a later term, so that whole terms of conflicts are skipped in one exchange.
+            // The hint has no later term than `previous`, so one exchange skips whole terms of
+            // conflicts.
             let hint = self.log.lastPosition(
                 notAfter: append.previous,
                 floor: self.commitIndex,
                 storage
             )
             let rejection = Outcome.rejected(previous: append.previous.index, hint: hint)
-            return self.respond(rejection, to: leader, into: &effects)
+            return self.sendAppendResponse(rejection, to: leader, into: &effects)
         }
         let known = self.commitIndex.distance(from: append.previous.index)
-        self.adoptEntries(append, append.entries.dropFirst(known), storage, into: &effects)
+        self.appendLeaderEntries(append, append.entries.dropFirst(known), storage, into: &effects)
     }
 
     /// Figure 2, AppendEntries 3 to 5: `entries` are the append's from the commit index on.
-    private mutating func adoptEntries(
+    private mutating func appendLeaderEntries(
         _ append: RaftMessage.Append,
         _ entries: ArraySlice<Entry>,
         _ storage: some LogStorage,
@@ -66,8 +67,8 @@ extension Replica {
                 isConfigurationChanged = true
             }
         }
-        if self.bug == .logCutPastMatch { self.truncateForBug(after: previous.index, storage) }
-        if isConfigurationChanged { self.configurationAdopted(into: &effects) }
+        if self.bug == .logCutPastMatch { self.injectTruncationBug(after: previous.index, storage) }
+        if isConfigurationChanged { self.didChangeConfiguration(into: &effects) }
         let matched = previous.index
         let commit = min(append.commit, matched)
         if commit > self.commitIndex { self.advanceCommit(to: commit) }
@@ -76,8 +77,8 @@ extension Replica {
         }
     }
 
-    /// ``Bug/logCutPastMatch``: what is behind an append may be newer than it.
-    private mutating func truncateForBug(after index: LogIndex, _ storage: some LogStorage) {
+    /// Implements ``Bug/logCutPastMatch`` by dropping the possibly newer entries after an append.
+    private mutating func injectTruncationBug(after index: LogIndex, _ storage: some LogStorage) {
         guard index < self.log.last.index,
             let kept = self.log.position(at: index, storage)
         else { return }
@@ -85,14 +86,16 @@ extension Replica {
         _ = self.rollBackConfigurations(from: index.next)
     }
 
-    /// Committed entries are in every leader's log (Leader Completeness), so what an append says of
-    /// them needs no comparison, which could fail where the log is compacted.
+    /// Returns whether the log contains the entry that precedes an append.
+    ///
+    /// Committed entries are in every leader's log (Leader Completeness), so they are not compared.
+    /// The comparison could fail where the log is compacted.
     private func logMatches(at previous: LogPosition, _ storage: some LogStorage) -> Bool {
         previous.index <= self.commitIndex
             || self.log.term(at: previous.index, storage) == previous.term
     }
 
-    private func respond(_ outcome: Outcome, to leader: ReplicaID, into effects: inout [RaftEffect])
+    private func sendAppendResponse(_ outcome: Outcome, to leader: ReplicaID, into effects: inout [RaftEffect])
     {
         let response = RaftMessage.AppendResponse(term: self.term, outcome: outcome)
         effects.append(.send(leader, .appendResponse(response)))
@@ -103,15 +106,15 @@ extension Replica {
     /// Committed entries match any leader's log, and a former leader responds with `resigned`.
     func probeLeader(into effects: inout [RaftEffect]) {
         guard let leader = self.leader, leader != self.id else { return }
-        self.respond(.matched(self.commitIndex), to: leader, into: &effects)
+        self.sendAppendResponse(.matched(self.commitIndex), to: leader, into: &effects)
     }
 
     /// Acknowledges all appends of a turn at once.
-    mutating func reportMatch(into effects: inout [RaftEffect]) {
+    mutating func acknowledgeAppends(into effects: inout [RaftEffect]) {
         guard let matched = self.unreportedMatch else { return }
         self.unreportedMatch = nil
         guard let leader = self.leader else { return }
-        self.respond(.matched(matched), to: leader, into: &effects)
+        self.sendAppendResponse(.matched(matched), to: leader, into: &effects)
     }
 }
 

@@ -4,23 +4,23 @@ extension Replica {
     /// Returns the violated invariants; simulations call it after each step.
     public func checkInvariants() -> [String] {
         var broken = InvariantViolations()
-        broken.add(self.log.checkInvariants(), of: "log")
+        broken.append(contentsOf: self.log.checkInvariants(), context: "log")
         broken.expect(self.log.base.index <= self.appliedIndex, "the log begins behind applied")
         broken.expect(self.appliedIndex <= self.delivered, "more is applied than delivered")
         broken.expect(self.delivered <= self.commitIndex, "more is delivered than committed")
         broken.expect(self.commitIndex <= self.log.last.index, "more is committed than logged")
         broken.expect(self.log.last.term <= self.term, "the log is of a later term")
-        self.checkConfiguration(&broken)
-        self.checkRole(&broken)
+        self.checkMemberInvariants(&broken)
+        self.checkRoleInvariants(&broken)
         return broken.list
     }
 
-    /// As ``checkInvariants()``, of the last `countMax` entries as storage shows them.
+    /// Returns the violated invariants of the last `countMax` entries in storage.
     public func checkDurableLog(countMax: Int, _ storage: some LogStorage) -> [String] {
-        self.log.checkDurable(countMax: countMax, storage)
+        self.log.checkDurableEntries(countMax: countMax, storage)
     }
 
-    private func checkConfiguration(_ broken: inout InvariantViolations) {
+    private func checkMemberInvariants(_ broken: inout InvariantViolations) {
         broken.expect(
             self.configurationIndex <= self.log.last.index,
             "a configuration from behind the log"
@@ -39,7 +39,7 @@ extension Replica {
         }
     }
 
-    private func checkRole(_ broken: inout InvariantViolations) {
+    private func checkRoleInvariants(_ broken: inout InvariantViolations) {
         switch self.role {
         case .follower(let leader, let campaignAt):
             broken.expect(leader != self.id, "a follower of itself")
@@ -50,7 +50,7 @@ extension Replica {
             broken.expect(granted.contains(self.id), "a candidate without its own vote")
             broken.expect(self.votedFor == self.id, "a candidate that voted for another")
         case .leader(let leadership):
-            self.checkLeadership(leadership, &broken)
+            self.checkLeaderInvariants(leadership, &broken)
         }
         if !self.isLeader {
             broken.expect(self.peers.isEmpty, "peers without leadership")
@@ -58,7 +58,7 @@ extension Replica {
         }
     }
 
-    private func checkLeadership(_ leadership: Leadership, _ broken: inout InvariantViolations) {
+    private func checkLeaderInvariants(_ leadership: LeaderState, _ broken: inout InvariantViolations) {
         broken.expect(self.votedFor == self.id, "a leader that voted for another")
         broken.expect(leadership.first <= self.log.last.index, "a leader without its first entry")
         broken.expect(self.log.last.term == self.term, "a leader with entries of another term")
@@ -78,7 +78,7 @@ extension Replica {
                 last: self.log.last.index,
                 appendsMax: self.appendsInFlightMax
             )
-            broken.add(found, of: "peer \(peer.peer.node.index)")
+            broken.append(contentsOf: found, context: "peer \(peer.peer.node.index)")
         }
     }
 }

@@ -6,31 +6,32 @@ extension Replica {
     mutating func becomeLeader(into effects: inout [RaftEffect]) {
         precondition(self.votedFor == self.id)
         let first = self.log.last.index.next
-        self.role = .leader(Leadership(first: first))
+        self.role = .leader(LeaderState(first: first))
         self.failedPreVotes = 0
         self.unreportedMatch = nil
         self.uncommittedBytes = 0
-        self.adoptPeers()
+        self.syncFollowerProgress()
         self.log.append(Entry(term: self.term, index: first, kind: .noop, payload: []))
         effects.append(.becameLeader(self.term))
     }
 
     // MARK: Proposing
 
-    /// Appends a command to the leader's log; returns where, which is where it commits unless the
-    /// leader loses its term first.
+    /// Appends a command to the leader's log and returns its index.
+    ///
+    /// The command commits at that index unless leadership is lost first.
     public mutating func propose(_ payload: [UInt8]) throws(ProposalError) -> LogIndex {
-        _ = try self.leadershipForProposal()
+        _ = try self.requireLeadership()
         guard payload.count <= ConsensusLimits.payloadBytesMax else { throw .payloadTooLarge }
         guard
             self.uncommittedBytes < ConsensusLimits.uncommittedBytesMax,
             self.log.last.index.distance(from: self.commitIndex)
                 < ConsensusLimits.uncommittedEntriesMax
         else { throw .backlogFull }
-        return self.appendOwn(.command, payload).index
+        return self.appendAsLeader(.command, payload: payload).index
     }
 
-    func leadershipForProposal() throws(ProposalError) -> Leadership {
+    func requireLeadership() throws(ProposalError) -> LeaderState {
         guard case .leader(let leadership) = self.role else {
             throw .notLeader(hint: self.leader)
         }
@@ -38,7 +39,7 @@ extension Replica {
         return leadership
     }
 
-    mutating func appendOwn(_ kind: Entry.Kind, _ payload: [UInt8]) -> Entry {
+    mutating func appendAsLeader(_ kind: Entry.Kind, payload: [UInt8]) -> Entry {
         precondition(self.isLeader)
         let entry = Entry(
             term: self.term,
@@ -54,7 +55,7 @@ extension Replica {
     // MARK: Sending
 
     /// Sends each peer what it lacks, as far as its window is open.
-    mutating func replicate(
+    mutating func sendAppends(
         now: Instant,
         _ storage: some LogStorage,
         into effects: inout [RaftEffect]
@@ -63,18 +64,18 @@ extension Replica {
         var batch: [Entry] = []
         let isWaiting = self.commitIndex < self.log.last.index
         for index in self.peers.indices {
-            while let message = self.nextAppend(index, &batch, storage, into: &effects) {
-                self.peers[index].sent(message)
+            while let message = self.nextAppendMessage(forPeer: index, batch: &batch, storage, into: &effects) {
+                self.peers[index].recordSent(message)
                 effects.append(.send(self.peers[index].peer, .append(message)))
             }
             let needsResponse = self.peers[index].isDown && isWaiting
-            self.peers[index].turnEnded(now: now, needsResponse: needsResponse)
+            self.peers[index].updateResponseTimer(now: now, needsResponse: needsResponse)
         }
     }
 
-    private mutating func nextAppend(
-        _ index: Int,
-        _ batch: inout [Entry],
+    private mutating func nextAppendMessage(
+        forPeer index: Int,
+        batch: inout [Entry],
         _ storage: some LogStorage,
         into effects: inout [RaftEffect]
     ) -> RaftMessage.Append? {
@@ -91,23 +92,23 @@ extension Replica {
             self.peers[index].snapshotBegan()
             effects.append(.snapshotNeeded(to: self.peers[index].peer))
             return nil
-        case .probe(let hasEntries): return self.append(from: next, hasEntries, &batch, storage)
-        case .entries: return self.append(from: next, true, &batch, storage)
+        case .probe(let hasEntries): return self.makeAppendMessage(from: next, hasEntries: hasEntries, batch: &batch, storage)
+        case .entries: return self.makeAppendMessage(from: next, hasEntries: true, batch: &batch, storage)
         case .commit:
-            var append = self.append(from: next, false, &batch, storage)
+            var append = self.makeAppendMessage(from: next, hasEntries: false, batch: &batch, storage)
             append?.wantsResponse = false
             return append
         }
     }
 
     /// An append of the entries from `next` on; nil when storage does not show them yet.
-    private func append(
+    private func makeAppendMessage(
         from next: LogIndex,
-        _ hasEntries: Bool,
-        _ batch: inout [Entry],
+        hasEntries: Bool,
+        batch: inout [Entry],
         _ storage: some LogStorage
     ) -> RaftMessage.Append? {
-        guard let previous = self.ownPosition(at: next.previous, storage) else { return nil }
+        guard let previous = self.leaderLogPosition(at: next.previous, storage) else { return nil }
         if hasEntries, batch.first?.index != next {
             guard
                 let entries = self.log.entries(
@@ -129,9 +130,8 @@ extension Replica {
         )
     }
 
-    /// A position in the leader's log; of its own term for all it appended, which spares the steady
-    /// state a read from storage per message.
-    private func ownPosition(at index: LogIndex, _ storage: some LogStorage) -> LogPosition? {
+    /// Returns a position in the leader's log, without a storage read for entries of its own term.
+    private func leaderLogPosition(at index: LogIndex, _ storage: some LogStorage) -> LogPosition? {
         if case .leader(let leadership) = self.role, index >= leadership.first {
             return LogPosition(index: index, term: self.term)
         }
@@ -152,14 +152,14 @@ extension Replica {
             if response.term <= self.term { effects.append(.send(peer, .resigned(self.term))) }
             return
         }
-        self.adopt(response.term, into: &effects)
+        self.stepDownIfHigherTerm(response.term, into: &effects)
         guard response.term == self.term, self.isLeader else { return }
         guard let index = self.peers.firstIndex(where: { $0.peer == peer }) else { return }
         switch response.outcome {
         case .matched(let matched):
             guard matched <= self.log.last.index else { return }
             self.peers[index].recordResponse()
-            self.peers[index].matched(matched, base: self.log.base.index, last: self.log.last.index)
+            self.peers[index].recordMatch(matched, base: self.log.base.index, last: self.log.last.index)
             if self.peers[index].isVoter { self.commitIfMajority(into: &effects) }
         case .rejected(let previous, let hint):
             self.peers[index].recordResponse()
@@ -171,7 +171,7 @@ extension Replica {
             //     follower   1 1 2 2        up to there, so the next probe comes after 1.
             let match = self.peers[index].match
             let agreed = self.log.lastPosition(notAfter: hint, floor: match, storage).index
-            self.peers[index].rejected(next: min(previous, agreed.next))
+            self.peers[index].recordRejection(next: min(previous, agreed.next))
         }
     }
 
@@ -180,14 +180,14 @@ extension Replica {
     mutating func commitIfMajority(into effects: inout [RaftEffect]) {
         guard case .leader(let leadership) = self.role else { return }
         var highest = self.commitIndex
-        if self.isVoter { self.raiseIfReplicated(&highest, to: self.log.last.index) }
-        for peer in self.peers where peer.isVoter { self.raiseIfReplicated(&highest, to: peer.match) }
+        if self.isVoter { self.raiseIfOnMajority(&highest, to: self.log.last.index) }
+        for peer in self.peers where peer.isVoter { self.raiseIfOnMajority(&highest, to: peer.match) }
         guard highest > self.commitIndex, highest >= leadership.first else { return }
         self.advanceCommit(to: highest)
         if !self.isVoter { self.stepDownIfRemoved(into: &effects) }
     }
 
-    private func raiseIfReplicated(_ highest: inout LogIndex, to index: LogIndex) {
+    private func raiseIfOnMajority(_ highest: inout LogIndex, to index: LogIndex) {
         guard index > highest else { return }
         var holders = self.isVoter ? 1 : 0
         holders += self.peers.count { $0.isVoter && $0.match >= index }
@@ -204,10 +204,10 @@ extension Replica {
 
     mutating func tickLeader(now: Instant, into effects: inout [RaftEffect]) {
         for index in self.peers.indices { self.peers[index].retryIfDue(now: now) }
-        self.endTransferIfDue(now: now, into: &effects)
+        self.abortTransferIfTimedOut(now: now, into: &effects)
         guard self.isLeader else { return }
         var responsive = self.isVoter ? 1 : 0
-        responsive += self.peers.count { $0.isVoter && !$0.isSilent(at: now) }
+        responsive += self.peers.count { $0.isVoter && !$0.isUnresponsive(at: now) }
         guard responsive < self.configuration.majority else { return }
         self.resign(into: &effects)
     }
@@ -217,7 +217,8 @@ extension Replica {
         if self.isLeader { self.resign(into: &effects) }
     }
 
-    /// Gives up leadership and says so: followers of a live node have no other way to know.
+    /// Steps down and notifies the followers, which cannot otherwise detect it while this node is
+    /// alive.
     mutating func resign(except successor: ReplicaID? = nil, into effects: inout [RaftEffect]) {
         for peer in self.peers where !peer.isDown && peer.peer != successor {
             effects.append(.send(peer.peer, .resigned(self.term)))
@@ -227,9 +228,8 @@ extension Replica {
 
     // MARK: Connections
 
-    /// The connection to this peer is a new one: what was on its way may be lost, and it may have
-    /// restarted.
-    public mutating func peerReset(_ peer: ReplicaID, into effects: inout [RaftEffect]) {
+    /// Handles a new connection to a peer, which may have restarted or missed messages.
+    public mutating func handlePeerReconnected(_ peer: ReplicaID, into effects: inout [RaftEffect]) {
         if let index = self.peers.firstIndex(where: { $0.peer == peer }) {
             self.peers[index].connectionReset()
         } else if peer == self.leader {
@@ -240,12 +240,12 @@ extension Replica {
         }
     }
 
-    /// Stops sending to a peer whose node is lost, until `peerReset`.
+    /// Stops sending to a peer whose node is lost, until `handlePeerReconnected`.
     ///
     /// The host must call it again for each new leader.
-    public mutating func peerDown(_ peer: ReplicaID) {
+    public mutating func markPeerDown(_ peer: ReplicaID) {
         guard let index = self.peers.firstIndex(where: { $0.peer == peer }) else { return }
-        self.peers[index].nodeLost()
+        self.peers[index].markDown()
     }
 
     // MARK: Leadership transfer
@@ -258,11 +258,11 @@ extension Replica {
         to target: ReplicaID,
         into effects: inout [RaftEffect]
     ) throws(ProposalError) {
-        var leadership = try self.leadershipForProposal()
+        var leadership = try self.requireLeadership()
         guard target != self.id, self.configuration.voters.contains(target) else {
             throw .notVoter(target)
         }
-        leadership.transfer = Transfer(target: target)
+        leadership.transfer = LeadershipTransfer(target: target)
         self.role = .leader(leadership)
         self.transferIfCaughtUp(into: &effects)
     }
@@ -281,7 +281,7 @@ extension Replica {
         effects.append(.send(transfer.target, .timeoutNow(self.term)))
     }
 
-    private mutating func endTransferIfDue(now: Instant, into effects: inout [RaftEffect]) {
+    private mutating func abortTransferIfTimedOut(now: Instant, into effects: inout [RaftEffect]) {
         guard case .leader(var leadership) = self.role, var transfer = leadership.transfer
         else { return }
         let deadline = transfer.deadline ?? now + ConsensusLimits.electionTimeout

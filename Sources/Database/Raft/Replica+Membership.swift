@@ -11,11 +11,11 @@ extension Replica {
         _ proposed: Configuration,
         into effects: inout [RaftEffect]
     ) throws(ProposalError) -> LogIndex {
-        let leadership = try self.leadershipForProposal()
+        let leadership = try self.requireLeadership()
         guard self.commitIndex >= leadership.first, !self.isConfigurationPending else {
             throw .configurationPending
         }
-        guard proposed.isValid, proposed.overlaps(self.configuration) else {
+        guard proposed.isValid, proposed.majoritiesOverlap(with: self.configuration) else {
             throw .configurationInvalid
         }
         for voter in proposed.voters where !self.configuration.voters.contains(voter) {
@@ -23,9 +23,9 @@ extension Replica {
                 throw .learnerBehind(voter)
             }
         }
-        let entry = self.appendOwn(.configuration, proposed.payload)
+        let entry = self.appendAsLeader(.configuration, payload: proposed.payload)
         self.adoptConfiguration(of: entry)
-        self.configurationAdopted(into: &effects)
+        self.didChangeConfiguration(into: &effects)
         return entry.index
     }
 
@@ -47,7 +47,7 @@ extension Replica {
         self.pruneFormerConfigurations()
     }
 
-    /// After a restart: the log's end may hold configurations that were not applied.
+    /// Adopts the unapplied configurations at the end of the log after a restart.
     mutating func adoptConfigurations(after index: LogIndex, _ storage: some LogStorage) {
         var index = index
         while index < self.log.last.index {
@@ -92,19 +92,19 @@ extension Replica {
         }
     }
 
-    mutating func configurationAdopted(into effects: inout [RaftEffect]) {
-        if self.isLeader { self.adoptPeers() }
+    mutating func didChangeConfiguration(into effects: inout [RaftEffect]) {
+        if self.isLeader { self.syncFollowerProgress() }
         effects.append(.configurationChanged)
     }
 
-    /// Keeps what is known of members that stay.
-    mutating func adoptPeers() {
+    /// Rebuilds `peers` from the configuration, keeping the progress of the remaining members.
+    mutating func syncFollowerProgress() {
         let known = self.peers
         let members = self.configuration.voters + self.configuration.learners
         self.peers = members.filter { $0 != self.id }.map { member in
             let isVoter = self.configuration.voters.contains(member)
             guard var progress = known.first(where: { $0.peer == member }) else {
-                return Progress(peer: member, isVoter: isVoter, next: self.log.last.index.next)
+                return FollowerProgress(peer: member, isVoter: isVoter, next: self.log.last.index.next)
             }
             progress.isVoter = isVoter
             return progress
@@ -116,7 +116,7 @@ extension Replica {
     /// It then invites the best successor, to spare the group the wait for a lease.
     mutating func stepDownIfRemoved(into effects: inout [RaftEffect]) {
         guard self.isLeader, !self.isVoter, !self.isConfigurationPending else { return }
-        var successor: Progress?
+        var successor: FollowerProgress?
         for peer in self.peers where peer.isVoter && !peer.isDown {
             if peer.match > successor?.match ?? .zero { successor = peer }
         }

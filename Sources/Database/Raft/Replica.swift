@@ -19,7 +19,7 @@ public import Primitives
 /// ``needsFlush``, flush again in the next turn.
 ///
 /// Messages may be lost, duplicated and reordered without harm to safety. For an idle group to make
-/// progress, the host must call `peerReset` at both ends whenever a message may have been lost,
+/// progress, the host must call `handlePeerReconnected` at both ends whenever a message may have been lost,
 /// such as after a reconnection.
 public struct Replica: Sendable {
     enum Role: Equatable, Sendable {
@@ -38,33 +38,34 @@ public struct Replica: Sendable {
         /// Owns the log of its term. Can transition to:
         /// - `follower` when a higher term is heard of, the majority falls silent, it is no longer
         ///   a voter, or it handed leadership over.
-        case leader(Leadership)
+        case leader(LeaderState)
     }
 
-    struct Leadership: Equatable, Sendable {
+    struct LeaderState: Equatable, Sendable {
         /// The no-op that began the term; everything from here on is of the leader's own term.
         var first: LogIndex
-        var transfer: Transfer?
+        var transfer: LeadershipTransfer?
     }
 
-    struct Transfer: Equatable, Sendable {
+    struct LeadershipTransfer: Equatable, Sendable {
         var target: ReplicaID
         var deadline: Instant?
-        /// Once sent the target may win past all leases, so that this leadership is over either
-        /// way.
+        /// Whether `timeoutNow` was sent; the target may then win despite leases, so this
+        /// leadership must end.
         var isSent = false
     }
 
     public let id: ReplicaID
     public internal(set) var term: Term
     public internal(set) var votedFor: ReplicaID?
-    var role: Role = .follower(leader: nil, campaignAt: nil) { didSet { self.roleChanged() } }
+    var role: Role = .follower(leader: nil, campaignAt: nil) { didSet { self.updateCachedRole() } }
     // These properties cache the role. Hosts read them constantly, and a computed property would
     // copy the whole replica.
     public private(set) var isLeader = false
     /// The known leader, which may be this replica.
     public private(set) var leader: ReplicaID?
-    /// From which applied index on it is ready, while it leads and has not invited a successor.
+    /// The applied index at which the leader is ready; nil if not leading or after inviting a
+    /// successor.
     public private(set) var readyAt: LogIndex?
     /// Whether the leader rejects proposals because it is transferring leadership.
     public private(set) var isTransferringLeadership = false
@@ -83,7 +84,7 @@ public struct Replica: Sendable {
     var formerConfigurations: [(index: LogIndex, configuration: Configuration)] = []
 
     /// The other members as their leader sees them; empty unless leader.
-    var peers: [Progress] = []
+    var peers: [FollowerProgress] = []
     /// The size of the uncommitted entries of the leader's own term.
     var uncommittedBytes = 0
     /// The last index up to which this log agrees with the leader's, if not reported yet.
@@ -94,11 +95,11 @@ public struct Replica: Sendable {
     var isLeaderGone = false
     var random: SplitMix64
     /// When the last turn ended.
-    var turn: Instant = .zero
+    var lastFlushAt: Instant = .zero
     /// The limit on appends in flight to one follower; high-latency links need more.
     public var appendsInFlightMax = ConsensusLimits.inflightMessagesMax
     /// The injected bug; only simulations set it.
-    public var bug: Bug?
+    public var bug: InjectedBug?
 
     /// A replica as its host restored it; `seed` must differ between members of a group.
     public init(id: ReplicaID, restored: RestoredRaftState, seed: UInt64, _ storage: some LogStorage) {
@@ -121,7 +122,7 @@ public struct Replica: Sendable {
 
     // MARK: Queries
 
-    private mutating func roleChanged() {
+    private mutating func updateCachedRole() {
         self.isLeader = false
         self.leader = nil
         self.readyAt = nil
@@ -160,7 +161,7 @@ public struct Replica: Sendable {
         self.peers.contains { $0.peer == peer && $0.isConfirmed }
     }
 
-    // Inlined where they are asked for at the end of every flush: a call copies the replica.
+    // The next properties are inlined: every flush reads them, and a call would copy the replica.
 
     /// Whether the host must call `tick` about every ``ConsensusLimits/tickInterval``.
     @inline(__always)
@@ -212,20 +213,19 @@ public struct Replica: Sendable {
         }
     }
 
-    /// ``needsFlush`` and ``needsTick`` together.
+    /// Returns ``needsFlush`` and ``needsTick`` together.
     ///
-    /// Mutating, though it changes nothing, so that it looks at the replica where it is instead of
-    /// at a copy.
-    public mutating func outstanding() -> (needsFlush: Bool, needsTick: Bool) {
+    /// It is `mutating` only to avoid copying the replica.
+    public mutating func pendingWork() -> (needsFlush: Bool, needsTick: Bool) {
         (self.needsFlush, self.needsTick)
     }
 
     // MARK: Messages
 
-    /// A message of another replica of the group.
+    /// Handles a message from another replica of the group.
     ///
-    /// `leaseHeld` says that this node still promises the current leader not to help another to
-    /// power. The connection vouches for the sender.
+    /// `leaseHeld` means that the lease this node granted to the current leader is still valid. The
+    /// connection authenticates the sender.
     public mutating func receive(
         from peer: ReplicaID,
         _ message: RaftMessage,
@@ -253,8 +253,8 @@ public struct Replica: Sendable {
         }
     }
 
-    /// Raft §5.1: a higher term makes a follower of anyone.
-    mutating func adopt(_ term: Term, into effects: inout [RaftEffect]) {
+    /// Becomes a follower if `term` is higher than the current one (Raft §5.1).
+    mutating func stepDownIfHigherTerm(_ term: Term, into effects: inout [RaftEffect]) {
         if term > self.term { self.becomeFollower(term, leader: nil, into: &effects) }
     }
 
@@ -291,8 +291,8 @@ public struct Replica: Sendable {
 
     // MARK: Time
 
-    /// Time has passed; called about every ``ConsensusLimits/tickInterval`` while `needsTick`, and
-    /// followed by `flush` as every input is.
+    /// Runs the timers; call it about every ``ConsensusLimits/tickInterval`` while `needsTick`,
+    /// then `flush`.
     public mutating func tick(now: Instant, into effects: inout [RaftEffect]) {
         if self.isLeader {
             self.tickLeader(now: now, into: &effects)
@@ -301,35 +301,35 @@ public struct Replica: Sendable {
         }
     }
 
-    /// The end of a loop turn in which this replica had an input: leaves what remained to be done.
+    /// Emits the remaining effects at the end of a turn in which this replica had an input.
     ///
-    /// May be called several times in a turn, with the same instant; a later instant says that the
-    /// host has made the former turn's batch durable.
+    /// It may be called several times per turn with the same instant. A later instant means that
+    /// the previous turn's batch is durable.
     public mutating func flush(
         now: Instant,
         _ storage: some LogStorage,
         into effects: inout [RaftEffect]
     ) {
-        if now > self.turn {
-            self.turn = now
-            self.log.turnBegan()
+        if now > self.lastFlushAt {
+            self.lastFlushAt = now
+            self.log.markFlushedAsDurable()
         }
         if self.isLeader, self.configuration.voters.count == 1 {
             self.commitIfMajority(into: &effects)
         }
         self.log.flush(into: &effects)
-        self.deliver(storage, into: &effects)
+        self.emitCommittedEntries(storage, into: &effects)
         if self.isLeader {
-            self.replicate(now: now, storage, into: &effects)
+            self.sendAppends(now: now, storage, into: &effects)
             self.transferIfCaughtUp(into: &effects)
         } else {
-            self.reportMatch(into: &effects)
+            self.acknowledgeAppends(into: &effects)
         }
-        self.log.trim(through: self.trimmable)
+        self.log.evictCachedEntries(through: self.trimmable)
     }
 
     /// Delivers committed entries: all at once from memory, or a slice at a time from storage.
-    private mutating func deliver(_ storage: some LogStorage, into effects: inout [RaftEffect]) {
+    private mutating func emitCommittedEntries(_ storage: some LogStorage, into effects: inout [RaftEffect]) {
         guard self.delivered < self.commitIndex else { return }
         let isInMemory = self.delivered.next >= self.log.tailFirst
         if !isInMemory, self.appliedIndex < self.delivered { return }
@@ -353,7 +353,7 @@ public struct Replica: Sendable {
     }
 
     /// The host applied everything up to `index`, in the batch of this turn.
-    public mutating func applied(through index: LogIndex) {
+    public mutating func markApplied(through index: LogIndex) {
         precondition(index >= self.appliedIndex && index <= self.delivered)
         self.appliedIndex = index
     }
@@ -386,7 +386,7 @@ public struct RestoredRaftState: Equatable, Sendable {
     /// The entry before the first in the log: the last one compacted or covered by a snapshot.
     public var base: LogPosition
     public var last: LogPosition
-    /// The last entry known to be committed; `applied` if the host does not keep it.
+    /// The last entry known to be committed; `markApplied` if the host does not keep it.
     public var commit: LogIndex
     public var applied: LogIndex
 
@@ -410,9 +410,11 @@ public struct RestoredRaftState: Equatable, Sendable {
         self.applied = applied
     }
 
-    /// An empty replica: of a new group, with the same members for all of them, or, with
-    /// ``Configuration/none``, one that joins a group and hears of its members from the log.
-    public static func fresh(_ configuration: Configuration) -> RestoredRaftState {
+    /// Returns the state of an empty replica.
+    ///
+    /// All replicas of a new group pass the same members. A replica that joins an existing group
+    /// passes ``Configuration/none`` and learns the members from the log.
+    public static func initial(_ configuration: Configuration) -> RestoredRaftState {
         RestoredRaftState(
             term: .zero,
             votedFor: nil,

@@ -2,40 +2,40 @@ import Primitives
 public import Raft
 
 /// A replica of the region's catalog, whose entries the node applies to its own copy.
-public final class CatalogReplica: GroupReplica {
+public final class CatalogReplica: RaftGroupReplica {
     /// The last entry that the stored checkpoint includes; the log up to it can be dropped.
     @exclusivity(unchecked) private var savedThrough: UInt64 = 0
     /// The number of entries applied since that checkpoint.
     @exclusivity(unchecked) private var unsavedCount = 0
 
     /// Appends a command of the catalog.
-    public func propose(
+    public func proposeCommand(
         _ command: [UInt8],
-        _ ticket: WaiterTicket,
-        _ turn: inout Turn
+        ticket: PendingResponseID,
+        _ turn: inout EventLoopContext
     ) throws(ProposalError) {
-        self.addWaiter(at: try self.raft.propose(command), ticket)
-        turn.schedule.markDirty(self)
+        self.addCommitWaiter(at: try self.raft.propose(command), ticket: ticket)
+        turn.scheduler.markDirty(self)
     }
 
     /// Passes the entries to the node, each with the ticket of the request that proposed it.
-    override func apply(_ entries: [Entry], through last: LogIndex, _ turn: inout Turn) {
+    override func applyToStateMachine(_ entries: [Entry], through last: LogIndex, _ turn: inout EventLoopContext) {
         precondition(entries.last?.index == last, "the applied index is that of the last entry")
         let handed = entries.map { entry in
             let isAwaited = self.waiters.first?.index == entry.index
-            return CatalogEntry(
+            return CatalogLogEntry(
                 entry: entry,
                 ticket: isAwaited ? self.waiters.removeFirst().ticket : nil
             )
         }
         self.unsavedCount += entries.count
-        turn.emit(.apply(handed, self))
+        turn.emitOutput(.apply(handed, self))
     }
 
-    override func compactionLimit(_ settings: GroupSettings) -> UInt64? { self.savedThrough }
+    override func compactionLimit(_ settings: RaftGroupSettings) -> UInt64? { self.savedThrough }
 
     /// Records the last entry of the checkpoint that the node restored.
-    public func restored(savedThrough index: LogIndex) { self.savedThrough = index.value }
+    public func didRestoreCheckpoint(through index: LogIndex) { self.savedThrough = index.value }
 
     /// Whether enough entries were applied to justify another checkpoint.
     public var needsCheckpoint: Bool { self.unsavedCount >= 64 }
@@ -45,8 +45,8 @@ public final class CatalogReplica: GroupReplica {
         self.savedThrough = index.value
         self.unsavedCount = 0
         var writer = ByteWriter(reserving: state.count + 16)
-        writer.u64(index.value)
-        writer.block(state)
-        self.stored.saveState(writer.bytes)
+        writer.writeU64(index.value)
+        writer.writeSizedBytes(state)
+        self.stored.saveCheckpoint(writer.bytes)
     }
 }

@@ -8,17 +8,17 @@ extension PartitionReplica {
     /// Appends an evaluated write or other proposal to the Raft log, and returns its index.
     public func propose(
         _ proposal: Proposal,
-        _ turn: inout Turn
+        _ turn: inout EventLoopContext
     ) throws(ProposalError) -> LogIndex {
         // After a table is deleted, its log holds only entries about streams.
         guard !self.isSealed || proposal.isStreamCommand else { throw .notLeader(hint: nil) }
-        guard self.partition.pending.stage == .open || self.partition.admits(proposal) else {
+        guard self.partition.pending.stage == .open || self.partition.allowsProposal(proposal) else {
             throw .notLeader(hint: nil)
         }
-        let index = try self.raft.propose(self.partition.payload(of: proposal, turn.clocks))
+        let index = try self.raft.propose(self.partition.makeLogPayload(for: proposal, clocks: turn.clocks))
         self.partition.didPropose(proposal, at: index.value)
-        turn.replaced.keep(replacedBy: proposal)
-        turn.schedule.markDirty(self)
+        turn.replacedVersions.cacheVersions(replacedBy: proposal)
+        turn.scheduler.markDirty(self)
         return index
     }
 
@@ -26,8 +26,8 @@ extension PartitionReplica {
     ///
     /// A command that cannot be applied stops the node, because skipping it would make the replica
     /// diverge.
-    func applyToItems(_ entries: [Entry], _ turn: inout Turn) {
-        if self.feed.needsEntries { self.feed.append(entries) }
+    func applyEntriesToItems(_ entries: [Entry], _ turn: inout EventLoopContext) {
+        if self.feed.needsEntries { self.feed.cacheEntries(entries) }
         for entry in entries {
             if self.entryBytes == 0 { self.entryBytes = entry.size }
             // Exponential moving average.
@@ -37,7 +37,7 @@ extension PartitionReplica {
                 continue
             }
             do throws(StoreError) {
-                let applied = try self.partition.apply(
+                let applied = try self.partition.applyLogEntry(
                     entry.payload,
                     at: entry.index.value,
                     turn.store
@@ -49,39 +49,39 @@ extension PartitionReplica {
             }
         }
         // Entries are messages from the leader, so the hybrid clock must observe them.
-        turn.clocks.hybrid.observe(self.partition.newest)
-        let records = self.partition.takeApplyRecords()
+        turn.clocks.hybrid.observe(self.partition.newestTimestamp)
+        let records = self.partition.takeAppliedWriteRecords()
         if !records.isEmpty { turn.applied += records }
     }
 
     /// Updates the replication lag and backlog meters.
-    private func recordReplicationMetrics(_ applied: ApplyResult, _ turn: inout Turn) {
+    private func recordReplicationMetrics(_ applied: ApplyResult, _ turn: inout EventLoopContext) {
         if let change = applied.change {
             for index in self.feed.regions.indices {
                 self.feed.regions[index].backlog.recordCommit(change.totals, at: turn.now)
             }
         }
         guard let inbound = applied.inbound, self.raft.isLeader, !self.isSealed else { return }
-        turn.inboundLag.recordApplied(inbound, of: self.home, at: turn.now)
+        turn.inboundLag.recordApplied(inbound, of: self.tableOrIndex, at: turn.now)
         for transaction in inbound.transactions {
             turn.arrivals.recordArrival(transaction, from: inbound.source, at: turn.now)
         }
     }
 
     /// Starts evaluating writes and feeding readers once this replica is a ready leader.
-    public func beginLeading(_ turn: inout Turn) {
+    public func beginLeading(_ turn: inout EventLoopContext) {
         self.partition.becameLeader()
-        self.openReaders(&turn)
-        if self.isRepartitioning { turn.schedule.markDirty(self) }
+        self.openChangeFeedReaders(&turn)
+        if self.isRepartitioning { turn.scheduler.markDirty(self) }
     }
 
     /// Opens and closes the change feed's readers to match the catalog and the partition's log.
-    func openReaders(_ turn: inout Turn) {
+    func openChangeFeedReaders(_ turn: inout EventLoopContext) {
         self.readersStage = self.partition.stage
-        self.openRegionReaders(&turn)
+        self.startRegionReplicators(&turn)
         self.reconcileIndexReaders(&turn)
         self.reconcileShards(&turn)
-        self.reconcileTransfer(&turn)
+        self.reconcileChildTransfer(&turn)
         self.reconcileArchiver(&turn)
     }
 }

@@ -10,12 +10,12 @@ import Primitives
 extension PartitionReplica {
     // MARK: Reads
 
-    public func readRecord(_ key: ItemKey, _ turn: inout Turn) throws(StoreError) -> ItemRecord? {
-        func read(_ partition: inout Partition) throws(StoreError) -> ItemRecord? {
-            try partition.storedRecord(key, turn.store)
+    public func readRecord(_ key: ItemKey, _ turn: inout EventLoopContext) throws(StoreError) -> ItemRecord? {
+        func readStoredRecord(_ partition: inout Partition) throws(StoreError) -> ItemRecord? {
+            try partition.readStoredRecord(key, from: turn.store)
         }
-        let record = try read(&self.partition)
-        turn.recordRead(of: record?.origin)
+        let record = try readStoredRecord(&self.partition)
+        turn.recordVersionRead(of: record?.origin)
         return record
     }
 
@@ -23,56 +23,56 @@ extension PartitionReplica {
     ///
     /// Tombstones count toward the record limit, so a page can be empty and still have a
     /// continuation key.
-    public func readPage(_ read: RangeRead, _ turn: inout Turn) throws(StoreError) -> Page {
+    public func readPage(_ read: RangeRead, _ turn: inout EventLoopContext) throws(StoreError) -> RangeReadPage {
         var read = read
         read.recordsMax = turn.settings.pageRecords
-        var page = try self.partition.readPage(read, turn.store)
+        var page = try self.partition.readPage(read, from: turn.store)
         if turn.settings.bug == .emptyPageEndsQuery, page.count == 0 { page.end = .exhausted }
         if turn.settings.bug == .backwardPageLosesItem, read.reverse, page.end == .limit {
             page.items = page.items.dropLast()
         }
-        for origin in page.origins { turn.recordRead(of: origin) }
+        for origin in page.origins { turn.recordVersionRead(of: origin) }
         return page
     }
 
     // MARK: Evaluation
 
     /// Evaluates a client's write, producing a proposal unless it fails or changes nothing.
-    public func evaluate(
+    public func evaluateWrite(
         _ write: WriteRequest,
-        _ turn: inout Turn
+        _ turn: inout EventLoopContext
     ) throws(WriteError) -> WriteEvaluation {
-        func decide(_ partition: inout Partition) throws(WriteError) -> WriteEvaluation {
-            try partition.evaluate(write, &turn.clocks, turn.store)
+        func evaluateInPlace(_ partition: inout Partition) throws(WriteError) -> WriteEvaluation {
+            try partition.evaluateWrite(write, clocks: &turn.clocks, store: turn.store)
         }
-        return try decide(&self.partition)
+        return try evaluateInPlace(&self.partition)
     }
 
     /// Evaluates changes from another region.
-    public func evaluate(
+    public func evaluateRemoteBatch(
         _ batch: ChangeBatch,
         unitsMax: Int = .max,
-        _ turn: inout Turn
+        _ turn: inout EventLoopContext
     ) throws(StoreError) -> RemoteBatchEvaluation {
-        func decide(_ partition: inout Partition) throws(StoreError) -> RemoteBatchEvaluation {
-            try partition.evaluate(batch, unitsMax: unitsMax, &turn.clocks, turn.store)
+        func evaluateInPlace(_ partition: inout Partition) throws(StoreError) -> RemoteBatchEvaluation {
+            try partition.evaluateRemoteBatch(batch, unitsMax: unitsMax, clocks: &turn.clocks, store: turn.store)
         }
-        return try decide(&self.partition)
+        return try evaluateInPlace(&self.partition)
     }
 
     /// Evaluates a batch of restored or imported items, or returns nil if the load is already over.
-    public func evaluate(
-        loading items: [(key: ItemKey, item: Item)],
-        _ turn: inout Turn
+    public func evaluateBulkLoad(
+        _ items: [(key: ItemKey, item: Item)],
+        _ turn: inout EventLoopContext
     ) throws(StoreError) -> Proposal? {
-        func decide(_ partition: inout Partition) throws(StoreError) -> Proposal? {
-            try partition.evaluate(loading: items, &turn.clocks, turn.store)
+        func evaluateInPlace(_ partition: inout Partition) throws(StoreError) -> Proposal? {
+            try partition.evaluateBulkLoad(items, clocks: &turn.clocks, store: turn.store)
         }
-        return try decide(&self.partition)
+        return try evaluateInPlace(&self.partition)
     }
 
     /// Evaluates changes to this partition of a global index.
-    public func evaluate(_ batch: IndexBatch, _ turn: Turn) throws(StoreError) -> BatchEvaluation {
-        try self.partition.evaluate(batch, turn.store)
+    public func evaluateIndexBatch(_ batch: IndexUpdateBatch, _ turn: EventLoopContext) throws(StoreError) -> IncomingBatchDecision {
+        try self.partition.evaluateIndexBatch(batch, store: turn.store)
     }
 }

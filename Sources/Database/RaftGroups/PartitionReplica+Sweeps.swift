@@ -4,21 +4,21 @@ import PartitionStore
 public import Primitives
 
 /// The cursor and next run of a sweep through a partition's items.
-struct SweepPosition {
+struct ItemSweepCursor {
     var after: ItemKey?
     var nextAt: Instant = .zero
 }
 
 /// A TTL deletion, recorded for history checkers.
-public struct SweepRecord: Equatable, Sendable {
+public struct TTLDeletionRecord: Equatable, Sendable {
     public var partition: PartitionID
     public var key: ItemKey
     /// The timestamp of the deletion.
     public var timestamp: HybridTimestamp
     /// The write ID (attribute `w`) of the expired version.
-    public var write: [UInt8]?
+    public var writeID: [UInt8]?
     /// The expiry cutoff in epoch seconds; it is `grace` earlier if another region wrote last.
-    public var second: Int
+    public var cutoffSecond: Int
     public var grace: Int
 }
 
@@ -29,14 +29,14 @@ extension PartitionReplica {
     /// With `keepsRecentWrites`, an item written in the last half period waits for the next sweep.
     ///
     /// - Returns: Whether a sweep was due.
-    public func sweepExpired(
+    public func sweepExpiredItems(
         by attribute: [UInt8],
         keepsRecentWrites: Bool,
-        _ turn: inout Turn
+        _ turn: inout EventLoopContext
     ) -> Bool {
         // The period may have become shorter.
-        self.expiry.nextAt = min(self.expiry.nextAt, turn.now + turn.settings.expiryPeriod)
-        guard self.acceptsWrites, !self.isStrong, self.expiry.nextAt <= turn.now else { return false }
+        self.ttlSweep.nextAt = min(self.ttlSweep.nextAt, turn.now + turn.settings.expiryPeriod)
+        guard self.acceptsWrites, !self.isStrong, self.ttlSweep.nextAt <= turn.now else { return false }
         let grace = 2 * turn.settings.expiryPeriod / 1_000_000_000 + 30
         var expiry = ExpiryRule(attribute: attribute, now: turn.wall.epochSecond, grace: Int(grace))
         if keepsRecentWrites {
@@ -44,13 +44,13 @@ extension PartitionReplica {
             expiry.writtenUntil = now - min(now, turn.settings.expiryPeriod / 2)
         }
         do throws(StoreError) {
-            let found = try self.partition.expiredKeys(expiry, after: self.expiry.after, turn.store)
+            let found = try self.partition.expiredKeys(expiry, after: self.ttlSweep.after, turn.store)
             for key in found.keys {
-                guard self.deleteExpired(key, expiry: expiry, grace: Int(grace), &turn) else { return true }
+                guard self.deleteExpiredItem(key, expiry: expiry, grace: Int(grace), &turn) else { return true }
             }
-            self.expiry.after = found.next
+            self.ttlSweep.after = found.next
             if found.next == nil {
-                self.expiry.nextAt = turn.now + turn.settings.expiryPeriod
+                self.ttlSweep.nextAt = turn.now + turn.settings.expiryPeriod
             }
         } catch {
             turn.failure = error
@@ -59,37 +59,37 @@ extension PartitionReplica {
     }
 
     /// Schedules the first search for expired items one period from now, instead of at once.
-    public func deferFirstExpiry(_ turn: inout Turn) {
-        guard self.expiry.nextAt == .zero else { return }
-        self.expiry.nextAt = turn.now + turn.settings.expiryPeriod
+    public func deferFirstTTLSweep(_ turn: inout EventLoopContext) {
+        guard self.ttlSweep.nextAt == .zero else { return }
+        self.ttlSweep.nextAt = turn.now + turn.settings.expiryPeriod
     }
 
     /// Proposes the deletion of an expired item, or returns false if nothing more can be proposed.
-    private func deleteExpired(
+    private func deleteExpiredItem(
         _ key: ItemKey,
         expiry: ExpiryRule,
         grace: Int,
-        _ turn: inout Turn
+        _ turn: inout EventLoopContext
     ) -> Bool {
         precondition(!self.isStrong, "items of a strong table do not expire")
         do throws(WriteError) {
-            let deletion = try self.partition.evaluate(
-                expired: key,
-                expiry,
-                &turn.clocks,
-                turn.store
+            let deletion = try self.partition.evaluateTTLDelete(
+                of: key,
+                rule: expiry,
+                clocks: &turn.clocks,
+                store: turn.store
             )
             guard let deletion else { return true }
             guard (try? self.propose(deletion.proposal, &turn)) != nil else { return false }
             turn.expiredCount += 1
             guard turn.settings.recordsSweeps else { return true }
-            turn.swept.append(
-                SweepRecord(
+            turn.ttlDeletions.append(
+                TTLDeletionRecord(
                     partition: self.id,
                     key: key,
                     timestamp: deletion.timestamp,
-                    write: deletion.item?.writeID,
-                    second: turn.wall.epochSecond,
+                    writeID: deletion.item?.writeID,
+                    cutoffSecond: turn.wall.epochSecond,
                     grace: grace
                 )
             )

@@ -9,93 +9,93 @@ import Raft
 /// As with single writes, the caller must propose an evaluation's result immediately.
 extension PartitionReplica {
     /// Evaluates the prepare phase of this partition's part of a transaction.
-    public func evaluate(
-        _ share: TransactionShare,
-        _ turn: inout Turn
-    ) throws(StoreError) -> PrepareEvaluation {
-        func decide(_ partition: inout Partition) throws(StoreError) -> PrepareEvaluation {
-            try partition.evaluate(share, &turn.clocks, turn.store)
+    public func evaluatePrepare(
+        _ share: PartitionSubtransaction,
+        _ turn: inout EventLoopContext
+    ) throws(StoreError) -> TransactionPrepareResult {
+        func evaluateInPlace(_ partition: inout Partition) throws(StoreError) -> TransactionPrepareResult {
+            try partition.evaluatePrepare(share, clocks: &turn.clocks, store: turn.store)
         }
-        return try decide(&self.partition)
+        return try evaluateInPlace(&self.partition)
     }
 
     /// Evaluates the commit of a transaction's write intents.
-    public func evaluate(
-        committing id: TransactionID,
+    public func evaluateIntentCommit(
+        _ id: TransactionID,
         writes: UInt8?,
-        _ note: CommitDetails?,
+        details note: TransactionCommitInfo?,
         decidedAt: WallTime?,
-        _ turn: inout Turn
+        _ turn: inout EventLoopContext
     ) throws(StoreError) -> IntentResolution {
-        func decide(_ partition: inout Partition) throws(StoreError) -> IntentResolution {
-            try partition.evaluate(
-                committing: id,
+        func evaluateInPlace(_ partition: inout Partition) throws(StoreError) -> IntentResolution {
+            try partition.evaluateCommit(
+                of: id,
                 writes: writes,
-                note,
+                details: note,
                 decidedAt: decidedAt,
-                &turn.clocks,
-                turn.store
+                clocks: &turn.clocks,
+                store: turn.store
             )
         }
-        return try decide(&self.partition)
+        return try evaluateInPlace(&self.partition)
     }
 
     /// Returns a proposal that removes a transaction's intents, or nil if nothing needs to change.
-    public func evaluate(
-        cancelling id: TransactionID,
-        isOnRecord: Bool,
-        _ turn: Turn
+    public func evaluateRollback(
+        _ id: TransactionID,
+        recordsAbort: Bool,
+        _ turn: EventLoopContext
     ) -> Proposal? {
-        func decide(_ partition: inout Partition) -> Proposal? {
-            partition.evaluate(cancelling: id, recordsAbort: isOnRecord, turn.clocks)
+        func evaluateInPlace(_ partition: inout Partition) -> Proposal? {
+            partition.evaluateAbort(of: id, recordsAbort: recordsAbort, clocks: turn.clocks)
         }
-        return decide(&self.partition)
+        return evaluateInPlace(&self.partition)
     }
 
     /// Claims an idempotency token if it is unused, and returns the fingerprint of its owner.
-    public func claimToken(
-        _ use: TokenUse,
+    public func claimIdempotencyToken(
+        _ use: IdempotencyTokenUse,
         by transaction: TransactionID,
-        _ turn: Turn
+        _ turn: EventLoopContext
     ) throws(StoreError) -> UInt64 {
-        try self.partition.claimToken(use, by: transaction, turn.clocks, turn.store)
+        try self.partition.claimIdempotencyToken(use, by: transaction, clocks: turn.clocks, store: turn.store)
     }
 
-    public func releaseToken(_ use: TokenUse, by transaction: TransactionID) {
-        self.partition.releaseToken(use, by: transaction)
+    public func releaseIdempotencyToken(_ use: IdempotencyTokenUse, by transaction: TransactionID) {
+        self.partition.releaseIdempotencyToken(use, by: transaction)
     }
 
     /// Returns the outcome of a transaction whose home is this partition, or nil while it is
     /// undecided.
-    public func decision(
-        on id: TransactionID,
-        _ turn: Turn
+    public func transactionDecision(
+        for id: TransactionID,
+        _ turn: EventLoopContext
     ) throws(StoreError) -> TransactionDecision? {
-        func read(_ partition: inout Partition) throws(StoreError) -> TransactionDecision? {
-            try partition.decision(on: id, turn.store)
+        func readStoredDecision(_ partition: inout Partition) throws(StoreError) -> TransactionDecision? {
+            try partition.transactionDecision(for: id, in: turn.store)
         }
-        return try read(&self.partition)
+        return try readStoredDecision(&self.partition)
     }
 
-    /// Remembers that a transaction used a token; ``recordTokens(_:)`` logs it later.
-    public func markTokenUsed(_ use: TokenUse, by transaction: TransactionID) {
-        self.partition.queueTokenUse(use, by: transaction)
+    /// Remembers that a transaction used a token; ``proposeUsedTokens(_:)`` logs it later.
+    public func markTokenUsed(_ use: IdempotencyTokenUse, by transaction: TransactionID) {
+        self.partition.queueIdempotencyToken(use, by: transaction)
     }
 
     /// Proposes the used tokens to the log, and returns false if some remain.
-    public func recordTokens(_ turn: inout Turn) -> Bool {
-        func decide(
+    public func proposeUsedTokens(_ turn: inout EventLoopContext) -> Bool {
+        func evaluateInPlace(
             _ partition: inout Partition
         ) throws(StoreError) -> (count: Int, proposal: Proposal?) {
-            try partition.tokenUseProposal(turn.clocks, turn.store)
+            try partition.makeQueuedTokensProposal(clocks: turn.clocks, store: turn.store)
         }
         guard self.isReadyLeader else { return true }
         do throws(StoreError) {
             while true {
-                let (count, proposal) = try decide(&self.partition)
+                let (count, proposal) = try evaluateInPlace(&self.partition)
                 guard count > 0 else { return true }
                 if let proposal, (try? self.propose(proposal, &turn)) == nil { return false }
-                self.partition.dequeueTokenUses(count)
+                self.partition.dequeueIdempotencyTokens(count: count)
             }
         } catch {
             turn.failure = error
@@ -104,23 +104,23 @@ extension PartitionReplica {
     }
 
     /// Returns the proposal that deletes the records of these transactions.
-    public func proposal(forgetting ids: [TransactionID]) -> Proposal {
-        func decide(_ partition: inout Partition) -> Proposal {
-            partition.proposal(deletingDecisions: ids)
+    public func makeProposal(deletingDecisions ids: [TransactionID]) -> Proposal {
+        func evaluateInPlace(_ partition: inout Partition) -> Proposal {
+            partition.makeCleanupProposal(deletingDecisions: ids)
         }
-        return decide(&self.partition)
+        return evaluateInPlace(&self.partition)
     }
 
-    public func observeItems(
+    public func readVersionedItems(
         at keys: [ItemKey],
         bytesMax: Int,
-        _ turn: inout Turn
+        _ turn: inout EventLoopContext
     ) throws(StoreError) -> [TransactionalItemRead?]? {
-        func look(_ partition: inout Partition) throws(StoreError) -> [TransactionalItemRead?]? {
+        func readItemsInPlace(_ partition: inout Partition) throws(StoreError) -> [TransactionalItemRead?]? {
             try partition.readForTransaction(keys: keys, bytesMax: bytesMax, turn.store)
         }
-        let observations = try look(&self.partition)
-        for observation in observations ?? [] { turn.recordRead(of: observation?.origin) }
+        let observations = try readItemsInPlace(&self.partition)
+        for observation in observations ?? [] { turn.recordVersionRead(of: observation?.origin) }
         return observations
     }
 
@@ -131,34 +131,34 @@ extension PartitionReplica {
 
     /// Returns the transactions whose intents are so old that their coordinator may have failed.
     public func abandonedTransactions(now: Instant) -> [PreparedTransaction] {
-        func read(_ partition: inout Partition) -> [PreparedTransaction] {
-            partition.abandonedTransactions(now: now, age: GroupTiming.intentTimeout)
+        func readStoredDecision(_ partition: inout Partition) -> [PreparedTransaction] {
+            partition.abandonedTransactions(now: now, age: RaftGroupTiming.intentTimeout)
         }
-        return self.isReadyLeader ? read(&self.partition) : []
+        return self.isReadyLeader ? readStoredDecision(&self.partition) : []
     }
 
     /// Deletes old tokens and transaction records.
     ///
     /// - Returns: Committed transactions that other partitions must confirm before deletion.
     public func sweepTransactionRecords(
-        _ turn: inout Turn
+        _ turn: inout EventLoopContext
     ) -> [(id: TransactionID, decision: TransactionDecision)] {
-        guard self.isReadyLeader, self.records.nextAt <= turn.now else { return [] }
+        guard self.isReadyLeader, self.transactionSweep.nextAt <= turn.now else { return [] }
         self.partition.expireTokenClaims(now: turn.now)
         do throws(StoreError) {
             let found = try self.partition.expiredTransactionRecords(
-                after: self.records.after,
+                after: self.transactionSweep.after,
                 turn.clocks,
                 turn.store
             )
             if let proposal = found.proposal {
                 guard (try? self.propose(proposal, &turn)) != nil else { return [] }
             }
-            self.records.after = found.next
+            self.transactionSweep.after = found.next
             if found.next == nil {
                 // Stagger the sweeps of different partitions.
-                let stagger = Nanoseconds(self.id.number % 64) * GroupTiming.recordSweep / 64
-                self.records.nextAt = turn.now + GroupTiming.recordSweep + stagger
+                let stagger = Nanoseconds(self.id.number % 64) * RaftGroupTiming.recordSweep / 64
+                self.transactionSweep.nextAt = turn.now + RaftGroupTiming.recordSweep + stagger
             }
             return found.committed
         } catch {

@@ -5,12 +5,12 @@ public import Primitives
 public import Raft
 
 /// A replica of one partition of a table or global index: its items and its ``ChangeFeed``.
-public final class PartitionReplica: GroupReplica {
+public final class PartitionReplica: RaftGroupReplica {
     /// The table or global index that the partition belongs to.
-    public let home: TableID
+    public let tableOrIndex: TableID
     @exclusivity(unchecked) public internal(set) var partition: Partition
     /// The consumers of the partition's changes, according to the catalog.
-    @exclusivity(unchecked) var readers = FeedSubscribers()
+    @exclusivity(unchecked) var subscribers = ChangeFeedSubscribers()
     /// The open readers of the partition's changes, while this replica leads.
     @exclusivity(unchecked) var feed = ChangeFeed()
     @exclusivity(unchecked) public internal(set) var lineage = ReplicaLineage()
@@ -19,10 +19,10 @@ public final class PartitionReplica: GroupReplica {
     /// Whether all records received from the parents are visible in the store.
     @exclusivity(unchecked) var isTransferVisible: Bool
     /// The partition's stage when its readers were last opened.
-    @exclusivity(unchecked) var readersStage = Partition.Stage.open
+    @exclusivity(unchecked) var readersStage = Partition.LifecycleStage.open
 
     /// The region's voter in an MRSC table's shared log, while this replica leads.
-    @exclusivity(unchecked) var voterSession: VoterSession?
+    @exclusivity(unchecked) var voterSession: RegionVoterSession?
     /// The entry by which this leader has last opened or closed the shared log.
     @exclusivity(unchecked) var sharedLogChangedAt = LogIndex.zero
     /// The log index at which this leader learned that the new table replica was backfilled.
@@ -32,28 +32,28 @@ public final class PartitionReplica: GroupReplica {
     /// Whether this partition of an index has applied the index's backfill.
     @exclusivity(unchecked) public internal(set) var holdsBackfill = false
 
-    @exclusivity(unchecked) var tombstones = SweepPosition()
+    @exclusivity(unchecked) var tombstoneSweep = ItemSweepCursor()
     /// The horizon of the current tombstone sweep, set once the sweep finds old tombstones.
     @exclusivity(unchecked) var horizon: TombstoneHorizon?
-    @exclusivity(unchecked) var expiry = SweepPosition()
+    @exclusivity(unchecked) var ttlSweep = ItemSweepCursor()
     /// Cursor and next run of the sweep that deletes old transaction records.
-    @exclusivity(unchecked) var records: (after: [UInt8]?, nextAt: Instant) = (nil, .zero)
+    @exclusivity(unchecked) var transactionSweep: (after: [UInt8]?, nextAt: Instant) = (nil, .zero)
 
     /// Whether a follower reported the table as deleted before the local catalog did.
     @exclusivity(unchecked) public internal(set) var isTableDeleted = false
 
     public init(
-        _ stored: StoredGroup,
+        _ stored: RaftGroupStorage,
         _ identity: ReplicaID,
         _ restored: RestoredRaftState,
         _ partition: Partition,
-        _ turn: inout Turn
+        _ turn: inout EventLoopContext
     ) {
-        self.home = partition.descriptor.id
+        self.tableOrIndex = partition.descriptor.id
         self.partition = partition
         self.isTransferVisible = partition.stage != .inheriting
         super.init(stored, identity, restored, &turn)
-        turn.clocks.hybrid.observe(partition.newest)
+        turn.clocks.hybrid.observe(partition.newestTimestamp)
     }
 
     /// Whether the partition owns its key range; false for an unfinished child and a closed parent.
@@ -68,7 +68,7 @@ public final class PartitionReplica: GroupReplica {
     }
 
     /// Returns whether the replica may serve strongly consistent reads.
-    public func canServeConsistentReads(_ peers: Peers, now: Instant) -> Bool {
+    public func canServeConsistentReads(_ peers: ClusterPeers, now: Instant) -> Bool {
         if self.raft.bug == .readAfterDemotion, self.hasLed { return true }
         // Reads use the store, where entries of earlier terms appear only after the turn commits.
         if self.partition.storeCursor.index < self.raft.readyAt?.value ?? 0 { return false }
@@ -81,7 +81,8 @@ public final class PartitionReplica: GroupReplica {
             || self.feed.archive != nil
     }
 
-    /// Whether child partitions, a voter or followers may read the log; false on most replicas.
+    /// Whether child partitions, a voter or feed consumers may read the log; false on most
+    /// replicas.
     ///
     /// Not inlined, because other modules would check exclusive access at run time.
     @inline(never) public var hasReaders: Bool {
@@ -90,21 +91,21 @@ public final class PartitionReplica: GroupReplica {
 
     // MARK: The state machine
 
-    override func apply(_ entries: [Entry], through last: LogIndex, _ turn: inout Turn) {
-        self.applyToItems(entries, &turn)
+    override func applyToStateMachine(_ entries: [Entry], through last: LogIndex, _ turn: inout EventLoopContext) {
+        self.applyEntriesToItems(entries, &turn)
         let served = self.isReadyLeader
         self.markApplied(through: last, &turn)
-        if !served, self.isReadyLeader { turn.emit(.leaderReady(self)) }
+        if !served, self.isReadyLeader { turn.emitOutput(.leaderReady(self)) }
     }
 
     override func stepDown() {
-        self.feed.close()
+        self.feed.closeReaders()
         self.partition.resignedLeadership()
     }
 
     /// Postpones the transfer while requests wait for other regions, as only this leader can
     /// respond.
-    override func postponesTransfer(to peer: ReplicaID) -> Bool {
+    override func postponesLeaderTransfer(to peer: ReplicaID) -> Bool {
         guard let session = self.voterSession, session.voter.waitingCount > 0 else { return false }
         session.successor = peer
         return true
@@ -114,21 +115,21 @@ public final class PartitionReplica: GroupReplica {
         self.raft.isTransferringLeadership || self.voterSession?.successor != nil
     }
 
-    override var isLogClosed: Bool { self.isSealed || self.lineage.isDischarged }
+    override var isLogClosed: Bool { self.isSealed || self.lineage.isFullyDelivered }
 
-    override func compactionLimit(_ settings: GroupSettings) -> UInt64? {
+    override func compactionLimit(_ settings: RaftGroupSettings) -> UInt64? {
         guard settings.bug != .logDroppedBeforeCursor else { return nil }
-        return self.feed.retainedFrom(self.partition, self.destinationRegions, self.lineage)
+        return self.feed.lowestReaderCursor(self.partition, self.destinationRegions, self.lineage)
     }
 
-    override func persist(_ turn: inout Turn) { self.partition.persistMeta(into: turn.store) }
+    override func persistMetadata(_ turn: inout EventLoopContext) { self.partition.persistMeta(into: turn.store) }
 
     override public func turnCommitted() {
-        self.partition.turnCommitted()
+        self.partition.storeDidCommit()
         if !self.isTransferVisible { self.isTransferVisible = self.partition.stage != .inheriting }
     }
 
-    override public func failWaiters(_ turn: inout Turn) {
+    override public func failWaiters(_ turn: inout EventLoopContext) {
         super.failWaiters(&turn)
         self.stopVoter(&turn)
     }

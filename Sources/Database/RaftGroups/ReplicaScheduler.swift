@@ -3,21 +3,21 @@ public import Primitives
 /// Tracks which of a node's replicas need a flush, a tick or a commit notification.
 public struct ReplicaScheduler {
     /// The groups to flush at the end of the turn, each queued once until it is flushed.
-    public private(set) var dirty: [GroupReplica] = []
+    public private(set) var dirty: [RaftGroupReplica] = []
     /// How many of the dirty groups were flushed so far.
     private var flushedCount = 0
     /// Groups that the last turn flushed: no other group has changed in it.
-    public private(set) var flushed: [GroupReplica] = []
+    public private(set) var flushed: [RaftGroupReplica] = []
     /// Groups that have more to apply than one turn takes.
-    private var unfinished: [GroupReplica] = []
+    private var unfinished: [RaftGroupReplica] = []
     /// The groups whose Raft state needs ticks.
-    public private(set) var ticking: [GroupReplica] = []
+    public private(set) var ticking: [RaftGroupReplica] = []
     /// Groups that applied something since the last commit.
-    public private(set) var committing: [GroupReplica] = []
+    public private(set) var committing: [RaftGroupReplica] = []
     /// The groups to reload after the turn commits, because a snapshot finished or was abandoned.
     public private(set) var installed: [PartitionID] = []
 
-    public mutating func markDirty(_ group: GroupReplica) {
+    public mutating func markDirty(_ group: RaftGroupReplica) {
         guard !group.isDirty else { return }
         group.isDirty = true
         self.dirty.append(group)
@@ -30,7 +30,7 @@ public struct ReplicaScheduler {
     public var hasWork: Bool { self.hasNext || !self.unfinished.isEmpty }
 
     /// The next replica to flush; nil ends the turn.
-    public mutating func next() -> GroupReplica? {
+    public mutating func nextReplicaToFlush() -> RaftGroupReplica? {
         guard self.flushedCount < self.dirty.count else {
             if self.dirty.isEmpty, self.flushed.isEmpty { return nil }
             precondition(self.flushedCount == self.dirty.count, "each queued flush runs once")
@@ -43,28 +43,28 @@ public struct ReplicaScheduler {
         return self.dirty[self.flushedCount - 1]
     }
 
-    mutating func flushLater(_ group: GroupReplica) { self.unfinished.append(group) }
+    mutating func flushLater(_ group: RaftGroupReplica) { self.unfinished.append(group) }
 
-    mutating func requestTicks(_ group: GroupReplica) {
+    mutating func requestTicks(_ group: RaftGroupReplica) {
         guard !group.needsTicks else { return }
         group.needsTicks = true
         self.ticking.append(group)
     }
 
-    mutating func markApplied(_ group: GroupReplica) { self.committing.append(group) }
+    mutating func markApplied(_ group: RaftGroupReplica) { self.committing.append(group) }
 
-    mutating func markInstalled(_ group: PartitionID) { self.installed.append(group) }
+    mutating func markSnapshotEnded(_ group: PartitionID) { self.installed.append(group) }
 
     // MARK: The host's turns
 
     /// Schedules the groups that have work left from an earlier turn.
-    public mutating func resumeUnfinished() {
+    public mutating func scheduleDeferredFlushes() {
         guard !self.unfinished.isEmpty else { return }
         for group in self.unfinished where group.isHosted { self.markDirty(group) }
         self.unfinished.removeAll(keepingCapacity: true)
     }
 
-    public mutating func takeTicking() -> [GroupReplica] {
+    public mutating func takeReplicasToTick() -> [RaftGroupReplica] {
         guard !self.ticking.isEmpty else { return [] }
         let taken = self.ticking.filter(\.isHosted)
         self.ticking.removeAll(keepingCapacity: true)
@@ -73,15 +73,15 @@ public struct ReplicaScheduler {
     }
 
     /// Notifies the groups that applied entries that the turn's batch is durable.
-    public mutating func committed() {
+    public mutating func notifyCommitted() {
         guard !self.committing.isEmpty else { return }
         for group in self.committing { group.turnCommitted() }
         self.committing.clear()
     }
 
-    public mutating func takeInstalled() -> [PartitionID] { exchange(&self.installed, with: []) }
+    public mutating func takeReplicasToReload() -> [PartitionID] { exchange(&self.installed, with: []) }
 
-    public func checkInvariants(_ groups: GroupTable) -> [String] {
+    public func checkInvariants(_ groups: RaftReplicaRegistry) -> [String] {
         var broken = InvariantViolations()
         for case let group? in groups.slots {
             let isDirty = self.dirty.contains { $0 === group }

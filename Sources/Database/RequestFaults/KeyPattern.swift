@@ -7,7 +7,7 @@ public struct KeyPattern: Hashable, Sendable {
         public let message: String
     }
 
-    private struct Term: Hashable, Sendable {
+    private struct AttributePattern: Hashable, Sendable {
         var name: String
         /// The literal runs between the wildcards.
         var runs: [[UInt8]] = [[]]
@@ -17,13 +17,13 @@ public struct KeyPattern: Hashable, Sendable {
     public static let bytesMax = 4_096
 
     public let text: String
-    private let terms: [Term]
+    private let terms: [AttributePattern]
 
     public init(_ text: String) throws(SyntaxError) {
         guard text.utf8.count <= Self.bytesMax else {
             throw SyntaxError(message: "a key pattern can have at most \(Self.bytesMax) bytes")
         }
-        var (terms, rest) = ([Term](), Array(text.utf8)[...])
+        var (terms, rest) = ([AttributePattern](), Array(text.utf8)[...])
         repeat {
             let name = rest.prefix { $0 != UInt8(ascii: "=") }
             guard !name.isEmpty, name.count < rest.count else {
@@ -33,7 +33,7 @@ public struct KeyPattern: Hashable, Sendable {
                 )
             }
             rest.removeFirst(name.count + 1)
-            var term = Term(name: String(decoding: name.drop { $0 == 0x20 }, as: UTF8.self))
+            var term = AttributePattern(name: String(decoding: name.drop { $0 == 0x20 }, as: UTF8.self))
             while let byte = rest.popFirst(), byte != UInt8(ascii: ",") {
                 if byte == UInt8(ascii: "*") {
                     term.runs.append([])
@@ -53,11 +53,11 @@ public struct KeyPattern: Hashable, Sendable {
     /// Whether every named attribute exists and matches; `value` returns an attribute's text.
     public func matches(_ value: (_ name: String) -> String?) -> Bool {
         self.terms.allSatisfy { term in
-            value(term.name).map { Self.matches(Array($0.utf8)[...], term.runs) } ?? false
+            value(term.name).map { Self.matchesWildcard(Array($0.utf8)[...], literals: term.runs) } ?? false
         }
     }
 
-    private static func matches(_ text: ArraySlice<UInt8>, _ runs: [[UInt8]]) -> Bool {
+    private static func matchesWildcard(_ text: ArraySlice<UInt8>, literals runs: [[UInt8]]) -> Bool {
         guard runs.count > 1 else { return text.elementsEqual(runs[0]) }
         guard text.starts(with: runs[0]) else { return false }
         var rest = text.dropFirst(runs[0].count)

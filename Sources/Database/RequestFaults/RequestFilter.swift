@@ -14,11 +14,11 @@ public struct RequestFilter: Hashable, Sendable {
         key: KeyPattern? = nil
     ) {
         (self.region, self.operations, self.index, self.key) = (region, operations, index, key)
-        self.table = table.map(RequestSummary.tableName)
+        self.table = table.map(RequestSummary.extractTableName)
     }
 
     /// Tests the members that do not need the request's body.
-    public func admits(_ operation: String, in region: String) -> Bool {
+    public func matchesOperation(_ operation: String, in region: String) -> Bool {
         self.region ?? region == region
             && (self.operations.isEmpty || self.operations.contains(operation))
     }
@@ -27,8 +27,8 @@ public struct RequestFilter: Hashable, Sendable {
     ///
     /// The table, index and key must all match within one part. The result is empty for a selected
     /// request without parts, such as DescribeTable.
-    public func positions(in request: RequestSummary, region: String) -> [Int]? {
-        guard self.admits(request.operation, in: region) else { return nil }
+    public func matchingItemPositions(in request: RequestSummary, region: String) -> [Int]? {
+        guard self.matchesOperation(request.operation, in: region) else { return nil }
         guard !request.parts.isEmpty else {
             let hasTable = self.table.map(request.tables.contains) ?? true
             return hasTable && self.index == nil && self.key == nil ? [] : nil
@@ -37,8 +37,8 @@ public struct RequestFilter: Hashable, Sendable {
         return positions.isEmpty ? nil : positions
     }
 
-    private func matches(_ part: RequestSummary.Part) -> Bool {
+    private func matches(_ part: RequestSummary.ItemOperation) -> Bool {
         self.table ?? part.table == part.table && (self.index == nil || self.index == part.index)
-            && self.key?.matches(part.text(of:)) ?? true
+            && self.key?.matches(part.attributeText(of:)) ?? true
     }
 }

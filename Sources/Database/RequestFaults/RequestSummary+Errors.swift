@@ -11,16 +11,16 @@ extension RequestSummary {
     )
 
     /// Whether an exception's name is that of a throttling error.
-    public static func isThrottle(_ name: String) -> Bool {
+    public static func isThrottlingError(_ name: String) -> Bool {
         ["ThrottlingException", "ProvisionedThroughputExceededException", "RequestLimitExceeded"]
             .contains(name)
     }
 
     /// The error of a request whose first selected part conflicts with a transaction.
-    public func conflict(at positions: [Int]) -> ServiceError {
+    public func makeConflictError(at positions: [Int]) -> ServiceError {
         guard self.isTransaction else { return .transactionConflict }
         let message = ServiceError.transactionConflict.message
-        return self.cancellation(
+        return self.makeCancellationError(
             CancellationReason(.transactionConflict, message),
             at: Array(positions.prefix(1))
         )
@@ -30,7 +30,7 @@ extension RequestSummary {
     ///
     /// `table` is the description of the first selected part's table. Its billing mode chooses the
     /// exception unless `name` does.
-    public func throttle(
+    public func makeThrottlingError(
         at positions: [Int],
         region: String,
         table: JSONValue?,
@@ -42,26 +42,26 @@ extension RequestSummary {
         // BatchExecuteStatement never fails as a whole for lack of provisioned throughput.
         let isProvisioned =
             name.map { $0.hasPrefix("Provisioned") }
-            ?? (table?["ProvisionedThroughput"]?.count("ReadCapacityUnits") ?? 0 > 0
+            ?? (table?["ProvisionedThroughput"]?.uint64Member("ReadCapacityUnits") ?? 0 > 0
                 && self.operation != "BatchExecuteStatement")
-        let locals = table?.list("LocalSecondaryIndexes").map { $0["IndexName"]?.string } ?? []
+        let locals = table?.arrayMember("LocalSecondaryIndexes").map { $0["IndexName"]?.string } ?? []
         let index = locals.contains(part.index) ? nil : part.index
-        let throttle = Throttle(
+        let throttle = ThrottlingReason(
             part.kind.isRead ? .read : .write,
             name == "RequestLimitExceeded"
                 ? .accountLimit : isProvisioned ? .provisioned : .keyRange,
             isOnDemand: !isProvisioned,
             isIndex: index != nil,
-            resource: "arn:aws:dynamodb:\(region):\(OwnAccount.id):table/\(part.table)"
+            resource: "arn:aws:dynamodb:\(region):\(EmulatedAccount.id):table/\(part.table)"
                 + (index.map { "/index/" + $0 } ?? "")
         )
         guard self.isTransaction, positions.count < self.parts.count else {
             return ServiceError(throttle)
         }
-        return self.cancellation(CancellationReason(throttle), at: positions)
+        return self.makeCancellationError(CancellationReason(throttle), at: positions)
     }
 
-    private func cancellation(_ reason: CancellationReason, at positions: [Int]) -> ServiceError {
+    private func makeCancellationError(_ reason: CancellationReason, at positions: [Int]) -> ServiceError {
         .transactionCancelled(
             self.parts.indices.map { positions.contains($0) ? reason : CancellationReason.none }
         )

@@ -3,10 +3,10 @@ import JSON
 import PartiQL
 import Primitives
 
-extension RequestSummary.Part {
-    /// Summarizes an object with the members `Statement` and `AuditParameters`.
+extension RequestSummary.ItemOperation {
+    /// Summarizes a JSON object with a PartiQL statement and its parameters.
     init?(statement json: JSONValue) {
-        let parameters = json.list("Parameters").map(Self.value)
+        let parameters = json.arrayMember("Parameters").map(Self.parseAttributeValue)
         guard let text = json["Statement"]?.string,
             let statement = try? Statement(parsing: Array(text.utf8), parameters: parameters)
         else { return nil }
@@ -14,31 +14,31 @@ extension RequestSummary.Part {
         self.isConsistent = json["ConsistentRead"] == true
         switch statement {
         case .insert(let insertion):
-            for (name, value) in insertion.item.unpacked().entries { self.set(name, value) }
+            for (name, value) in insertion.item.unpacked().entries { self.setKeyAttribute(name, value) }
             self.condition = "attribute_not_exists(key)"
         case .update(let change), .delete(let change):
             self.kind = change.update == nil ? .delete : .update
-            self.update = change.update.map(Self.text)
-            self.restrict(change.condition)
+            self.update = change.update.map(Self.formatClause)
+            self.applyWhereClause(change.condition)
         case .select(let selection):
             self.index = selection.source.index
-            self.restrict(selection.condition)
+            self.applyWhereClause(selection.condition)
             self.kind = self.attributes == [:] ? .scan : .query
         case .exists(let selection):
             self.kind = .check
-            self.restrict(selection.condition)
+            self.applyWhereClause(selection.condition)
         }
     }
 
-    private mutating func restrict(_ condition: WhereCondition?) {
-        self.condition = condition.map { Self.text($0.clause) }
+    private mutating func applyWhereClause(_ condition: WhereCondition?) {
+        self.condition = condition.map { Self.formatClause($0.clause) }
         for case .bounds(let name, .equal(let value)) in condition?.logic.conjuncts ?? [] {
-            self.set(name, value)
+            self.setKeyAttribute(name, value)
         }
     }
 
     /// Keeps the attribute if its type can be that of a key.
-    private mutating func set(_ name: [UInt8], _ value: AttributeValue) {
+    private mutating func setKeyAttribute(_ name: [UInt8], _ value: AttributeValue) {
         func text(_ bytes: [UInt8]) -> String { String(decoding: bytes, as: UTF8.self) }
         switch value {
         case .string(let bytes): self.attributes[text(name)] = ["S": .string(text(bytes))]
@@ -49,8 +49,8 @@ extension RequestSummary.Part {
         }
     }
 
-    private static func text(_ clause: TranslatedClause) -> String {
-        RequestSummary.resolve(String(decoding: clause.text, as: UTF8.self)) { placeholder in
+    private static func formatClause(_ clause: TranslatedClause) -> String {
+        RequestSummary.resolvePlaceholders(in: String(decoding: clause.text, as: UTF8.self)) { placeholder in
             guard let index = Int(placeholder.dropFirst(2)), clause.names.indices.contains(index)
             else { return nil }
             return String(decoding: clause.names[index], as: UTF8.self)
@@ -58,7 +58,7 @@ extension RequestSummary.Part {
     }
 
     /// Converts a parameter, so that the statement parses; a set keeps only its type.
-    private static func value(_ json: JSONValue) -> AttributeValue {
+    private static func parseAttributeValue(_ json: JSONValue) -> AttributeValue {
         guard let member = json.members?.first else { return .null }
         switch member.name {
         case "S": return .string(Array((member.value.string ?? "").utf8))
@@ -67,10 +67,10 @@ extension RequestSummary.Part {
                 ?? .null
         case "B": return .binary(json.binary ?? [])
         case "BOOL": return .bool(member.value == true)
-        case "L": return .list((member.value.array ?? []).map(self.value))
+        case "L": return .list((member.value.array ?? []).map(self.parseAttributeValue))
         case "M":
             let entries = (member.value.members ?? []).map {
-                (name: Array($0.name.utf8), value: self.value($0.value))
+                (name: Array($0.name.utf8), value: self.parseAttributeValue($0.value))
             }
             return .map(AttributeMap(entries))
         case "SS": return .stringSet([[0x20]])

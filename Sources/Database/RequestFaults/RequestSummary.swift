@@ -15,7 +15,7 @@ public struct RequestSummary: Equatable, Sendable {
     }
 
     /// One item of a batch or transaction, or all of a single request.
-    public struct Part: Equatable, Sendable {
+    public struct ItemOperation: Equatable, Sendable {
         public var kind: Kind
         public var table: String
         public var index: String?
@@ -31,42 +31,42 @@ public struct RequestSummary: Equatable, Sendable {
         }
 
         /// The text of a string, number or binary attribute, as a ``KeyPattern`` matches it.
-        public func text(of name: String) -> String? { self.attributes[name]?.scalarText }
+        public func attributeText(of name: String) -> String? { self.attributes[name]?.scalarText }
     }
 
     /// The name of the operation, such as `PutItem`.
     public let operation: String
-    public private(set) var parts: [Part] = []
+    public private(set) var parts: [ItemOperation] = []
     /// The table of an operation that has no parts, such as DescribeTable.
     ///
     /// GetRecords does not name its table, so a caller that knows the table sets it.
     public var table: String?
 
-    public init(operation: String, parts: [Part]) {
+    public init(operation: String, parts: [ItemOperation]) {
         (self.operation, self.parts) = (operation, parts)
     }
 
     public init(operation: String, body: JSONValue) {
         self.operation = operation
         let table = body["TableName"] ?? body["StreamArn"] ?? body["ResourceArn"]
-        self.table = table?.string.map(Self.tableName)
+        self.table = table?.string.map(Self.extractTableName)
         switch operation {
-        case "GetItem": self.add(.get, body)
-        case "PutItem": self.add(.put, body)
-        case "UpdateItem": self.add(.update, body)
-        case "DeleteItem": self.add(.delete, body)
-        case "Query", "SearchVectors": self.add(.query, body)
-        case "Scan": self.add(.scan, body)
+        case "GetItem": self.addItemOperation(.get, from: body)
+        case "PutItem": self.addItemOperation(.put, from: body)
+        case "UpdateItem": self.addItemOperation(.update, from: body)
+        case "DeleteItem": self.addItemOperation(.delete, from: body)
+        case "Query", "SearchVectors": self.addItemOperation(.query, from: body)
+        case "Scan": self.addItemOperation(.scan, from: body)
         case "BatchGetItem", "BatchWriteItem":
-            for member in body["RequestItems"]?.members ?? [] { self.addBatch(member) }
+            for member in body["RequestItems"]?.members ?? [] { self.addBatchOperations(member) }
         case "TransactGetItems", "TransactWriteItems":
-            for action in body.list("TransactItems").compactMap(\.members?.first) {
-                if let kind = Self.actions[action.name] { self.add(kind, action.value) }
+            for action in body.arrayMember("TransactItems").compactMap(\.members?.first) {
+                if let kind = Self.actions[action.name] { self.addItemOperation(kind, from: action.value) }
             }
-        case "ExecuteStatement": self.parts = Part(statement: body).map { [$0] } ?? []
+        case "ExecuteStatement": self.parts = ItemOperation(statement: body).map { [$0] } ?? []
         case "BatchExecuteStatement", "ExecuteTransaction":
-            let statements = body.list("Statements") + body.list("TransactStatements")
-            self.parts = statements.compactMap(Part.init(statement:))
+            let statements = body.arrayMember("Statements") + body.arrayMember("TransactStatements")
+            self.parts = statements.compactMap(ItemOperation.init(statement:))
         default: break
         }
         guard self.isTransaction else { return }
@@ -82,7 +82,7 @@ public struct RequestSummary: Equatable, Sendable {
     public var tables: Set<String> { Set(self.parts.map(\.table) + [self.table].compactMap { $0 }) }
 
     /// The name in a table's name, its ARN or the ARN of its stream.
-    public static func tableName(_ text: String) -> String {
+    public static func extractTableName(_ text: String) -> String {
         let segments = text.split(separator: "/")
         return text.hasPrefix("arn:") && segments.count > 1 ? String(segments[1]) : text
     }
@@ -92,25 +92,25 @@ public struct RequestSummary: Equatable, Sendable {
         "PutRequest": .put, "DeleteRequest": .delete,
     ]
 
-    private mutating func addBatch(_ member: JSONValue.Member) {
+    private mutating func addBatchOperations(_ member: JSONValue.Member) {
         let table: JSONValue = ["TableName": .string(member.name)]
-        for key in member.value.list("Keys") {
+        for key in member.value.arrayMember("Keys") {
             let isConsistent = member.value["ConsistentRead"] ?? false
-            self.add(.get, table.adding(["Key": key, "ConsistentRead": isConsistent]))
+            self.addItemOperation(.get, from: table.addingMembers(["Key": key, "ConsistentRead": isConsistent]))
         }
         for action in (member.value.array ?? []).compactMap(\.members?.first) {
-            if let kind = Self.actions[action.name] { self.add(kind, table.adding(action.value)) }
+            if let kind = Self.actions[action.name] { self.addItemOperation(kind, from: table.addingMembers(action.value)) }
         }
     }
 
-    private mutating func add(_ kind: Kind, _ body: JSONValue) {
+    private mutating func addItemOperation(_ kind: Kind, from body: JSONValue) {
         guard let table = body["TableName"]?.string else { return }
-        var part = Part(kind: kind, table: Self.tableName(table), index: body["IndexName"]?.string)
-        part.attributes = body["Key"] ?? body["Item"] ?? Self.equalities(ofQuery: body)
-        part.update = Self.expression("UpdateExpression", body) ?? Self.legacyUpdate(body)
+        var part = ItemOperation(kind: kind, table: Self.extractTableName(table), index: body["IndexName"]?.string)
+        part.attributes = body["Key"] ?? body["Item"] ?? Self.keyEqualityValues(ofQuery: body)
+        part.update = Self.resolvedExpression("UpdateExpression", in: body) ?? Self.formatLegacyUpdate(body)
         part.condition =
-            Self.expression(kind == .query ? "KeyConditionExpression" : "ConditionExpression", body)
-            ?? Self.expression("SearchConditionExpression", body) ?? Self.legacyCondition(body)
+            Self.resolvedExpression(kind == .query ? "KeyConditionExpression" : "ConditionExpression", in: body)
+            ?? Self.resolvedExpression("SearchConditionExpression", in: body) ?? Self.formatLegacyCondition(body)
         part.isConsistent = body["ConsistentRead"] == true
         self.parts.append(part)
     }
@@ -118,36 +118,36 @@ public struct RequestSummary: Equatable, Sendable {
     // MARK: Expressions
 
     /// Splits an expression into words, placeholders and single other bytes.
-    private static func tokens(_ text: String) -> [String] {
-        func isWord(_ byte: UInt8) -> Bool {
+    private static func tokenizeExpression(_ text: String) -> [String] {
+        func isIdentifierByte(_ byte: UInt8) -> Bool {
             (0x61...0x7A).contains(byte | 0x20) || (0x30...0x3A).contains(byte) || byte >= 0x80
                 || byte == UInt8(ascii: "_") || byte == UInt8(ascii: "#")
         }
         var (tokens, rest) = ([String](), Array(text.utf8)[...])
         while !rest.isEmpty {
-            let count = max(1, rest.prefix(while: isWord).count)
+            let count = max(1, rest.prefix(while: isIdentifierByte).count)
             tokens.append(String(decoding: rest.prefix(count), as: UTF8.self))
             rest.removeFirst(count)
         }
         return tokens
     }
 
-    private static func expression(_ member: String, _ body: JSONValue) -> String? {
+    private static func resolvedExpression(_ member: String, in body: JSONValue) -> String? {
         body[member]?.string.map { text in
-            self.resolve(text) { body["ExpressionAttributeNames"]?[$0]?.string }
+            self.resolvePlaceholders(in: text) { body["ExpressionAttributeNames"]?[$0]?.string }
         }
     }
 
-    static func resolve(_ text: String, name: (_ placeholder: String) -> String?) -> String {
-        self.tokens(text).map { $0.hasPrefix("#") ? name($0) ?? $0 : $0 }.joined()
+    static func resolvePlaceholders(in text: String, name: (_ placeholder: String) -> String?) -> String {
+        self.tokenizeExpression(text).map { $0.hasPrefix("#") ? name($0) ?? $0 : $0 }.joined()
     }
 
-    private static func legacyUpdate(_ body: JSONValue) -> String? {
+    private static func formatLegacyUpdate(_ body: JSONValue) -> String? {
         body["AttributeUpdates"]?.members?
             .map { "\($0.value["Action"]?.string ?? "PUT") \($0.name)" }.joined(separator: " ")
     }
 
-    private static func legacyCondition(_ body: JSONValue) -> String? {
+    private static func formatLegacyCondition(_ body: JSONValue) -> String? {
         body["Expected"]?.members?
             .map { member in
                 let test = member.value["ComparisonOperator"]?.string ?? "EQ"
@@ -158,14 +158,14 @@ public struct RequestSummary: Equatable, Sendable {
             .joined(separator: " AND ")
     }
 
-    private static func equalities(ofQuery body: JSONValue) -> JSONValue {
+    private static func keyEqualityValues(ofQuery body: JSONValue) -> JSONValue {
         var result: JSONValue = [:]
         for member in body["KeyConditions"]?.members ?? []
         where member.value["ComparisonOperator"] == "EQ" {
-            result[member.name] = member.value.list("AttributeValueList").first
+            result[member.name] = member.value.arrayMember("AttributeValueList").first
         }
         let condition = body["KeyConditionExpression"] ?? body["SearchConditionExpression"]
-        let words = self.tokens(condition?.string ?? "")
+        let words = self.tokenizeExpression(condition?.string ?? "")
             .filter { !$0.allSatisfy(\.isWhitespace) }
         for index in words.indices.dropFirst().dropLast() where words[index] == "=" {
             var (name, value) = (words[index - 1], words[index + 1])

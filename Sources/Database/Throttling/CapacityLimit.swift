@@ -1,5 +1,5 @@
 /// The kind of capacity that a request consumes.
-public enum CapacityUse: UInt8, CaseIterable, Sendable {
+public enum CapacityKind: UInt8, CaseIterable, Sendable {
     case read, write
 }
 
@@ -56,7 +56,7 @@ public struct CapacityLimit: Equatable, Sendable {
     }
 
     /// Returns the limit of one DynamoDB partition.
-    public static func keyRange(_ use: CapacityUse) -> CapacityLimit {
+    public static func perPartition(_ use: CapacityKind) -> CapacityLimit {
         CapacityLimit(use == .read ? 3_000 : 1_000, .keyRange)
     }
 }

@@ -19,7 +19,7 @@ public struct TokenBucket: Equatable, Sendable {
         self.level = self.depth
     }
 
-    /// Units a second are millionths a microsecond; an ``CapacityLimit`` is too small to overflow.
+    /// The refill rate in microunits per microsecond; limits are too small to overflow it.
     private var rate: Int64 { Int64(truncatingIfNeeded: self.allowance.unitsPerSecond) }
     private var depth: Int64 {
         self.rate &* Int64(truncatingIfNeeded: self.allowance.burstSeconds) &* 1_000_000
@@ -28,21 +28,21 @@ public struct TokenBucket: Equatable, Sendable {
 
     /// Returns the level in microunits, which is negative in debt.
     @inline(__always)
-    public func level(at now: Instant) -> Int64 {
+    public func availableTokens(at now: Instant) -> Int64 {
         let microseconds = min(now.since(self.filledAt) / 1_000, 3_600_000_000)
         return min(self.depth, self.level &+ Int64(microseconds) &* self.rate)
     }
 
-    public func admits(at now: Instant) -> Bool { self.level > 0 || self.level(at: now) > 0 }
+    public func hasTokens(at now: Instant) -> Bool { self.level > 0 || self.availableTokens(at: now) > 0 }
 
     /// Returns the level minus a reserve for other requests.
     ///
     /// The reserve is a tenth of a second plus two requests, and at most half the bucket's depth.
-    func spare(besideRequestsOf microunits: Int64, at now: Instant) -> Int64 {
-        self.level(at: now) - min(self.depth / 2, self.rate * 100_000 + 2 * microunits)
+    func spareTokens(reserving microunits: Int64, at now: Instant) -> Int64 {
+        self.availableTokens(at: now) - min(self.depth / 2, self.rate * 100_000 + 2 * microunits)
     }
 
-    public func isFull(at now: Instant) -> Bool { self.level(at: now) == self.depth }
+    public func isFull(at now: Instant) -> Bool { self.availableTokens(at: now) == self.depth }
 
     /// The time, possibly past, from which the bucket admits requests if nothing more is spent.
     public var opensAt: Instant {
@@ -53,7 +53,7 @@ public struct TokenBucket: Equatable, Sendable {
     /// Spends capacity and returns the new level.
     @discardableResult @inline(__always)
     public mutating func spend(microunits: Int64, now: Instant) -> Int64 {
-        self.set(level: self.level(at: now) - microunits, now: now)
+        self.set(level: self.availableTokens(at: now) - microunits, now: now)
         return self.level
     }
 
@@ -67,7 +67,7 @@ public struct TokenBucket: Equatable, Sendable {
 
     /// Changes the rate, keeping as much saved capacity as fits.
     public mutating func setLimit(_ allowance: CapacityLimit, now: Instant) {
-        let level = self.level(at: now)
+        let level = self.availableTokens(at: now)
         self.allowance = allowance
         self.set(level: level, now: now)
     }

@@ -2,13 +2,13 @@ import CCrypto
 import Glibc
 import Primitives
 
-/// AES-256 in counter mode for one file, under a key of its own: any part can be read alone.
+/// Encrypts one file with AES-256 in counter mode, so that any range can be read alone.
 ///
-/// ```
-/// "atollenc" | id of the master key u32 | salt 16 | checksum u32 | what is encrypted
-/// ```
+/// Each file has its own key. The layout is:
 ///
-/// It hides, and proves nothing: what lies in the file has checksums of its own.
+/// `"atollenc" | master key id u32 | salt 16 | checksum u32 | ciphertext`
+///
+/// The cipher does not authenticate the data; the file's contents have their own checksums.
 public struct FileCipher: Sendable {
     public static let headerBytes = 32
     private static let magic = Array("atollenc".utf8)
@@ -22,7 +22,7 @@ public struct FileCipher: Sendable {
         let master = keys.current
         let fields = Self.magic + master.id.bigEndianBytes + randomBytes(16)
         self.header = fields + CRC32.checksum(fields).bigEndianBytes
-        self.key = master.derived(for: self.header)
+        self.key = master.deriveKey(for: self.header)
     }
 
     /// Creates a cipher from a file's header, or returns nil if the header is invalid.
@@ -31,22 +31,22 @@ public struct FileCipher: Sendable {
     public init?(header: [UInt8], _ keys: Keychain) throws(KeyError) {
         guard Self.isHeader(header) else { return nil }
         self.header = header
-        self.key = try keys.key(header[8..<12].reduce(0) { $0 << 8 | UInt32($1) })
-            .derived(for: header)
+        self.key = try keys.key(withID: header[8..<12].reduce(0) { $0 << 8 | UInt32($1) })
+            .deriveKey(for: header)
     }
 
     /// Reads the header bytes of an open file; returns fewer if it is short or unreadable.
-    public static func header(of file: Int32) -> [UInt8] {
+    public static func readHeader(of file: Int32) -> [UInt8] {
         var bytes = [UInt8](repeating: 0, count: self.headerBytes)
         let count = pread(file, &bytes, bytes.count, 0)
         return Array(bytes.prefix(max(0, count)))
     }
 
-    public static func header(at path: String) -> [UInt8] {
+    public static func readHeader(at path: String) -> [UInt8] {
         let file = open(path, O_RDONLY | O_CLOEXEC)
         guard file >= 0 else { return [] }
         defer { close(file) }
-        return self.header(of: file)
+        return self.readHeader(of: file)
     }
 
     public static func isHeader(_ bytes: [UInt8]) -> Bool {
@@ -55,7 +55,7 @@ public struct FileCipher: Sendable {
     }
 
     /// Encrypts or decrypts the bytes at a file offset; safe on any thread.
-    public func apply(to bytes: UnsafeMutableRawBufferPointer, at offset: Int) {
+    public func applyKeystream(to bytes: UnsafeMutableRawBufferPointer, at offset: Int) {
         guard let start = bytes.baseAddress?.assumingMemoryBound(to: UInt8.self) else { return }
         let context = EVP_CIPHER_CTX_new()
         defer { EVP_CIPHER_CTX_free(context) }
@@ -69,9 +69,9 @@ public struct FileCipher: Sendable {
         precondition(isDone, "OpenSSL has no AES")
     }
 
-    public func applied(to bytes: consuming [UInt8], at offset: Int) -> [UInt8] {
+    public func applyingKeystream(to bytes: consuming [UInt8], at offset: Int) -> [UInt8] {
         var bytes = bytes
-        bytes.withUnsafeMutableBytes { self.apply(to: $0, at: offset) }
+        bytes.withUnsafeMutableBytes { self.applyKeystream(to: $0, at: offset) }
         return bytes
     }
 }

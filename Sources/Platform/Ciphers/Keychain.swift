@@ -16,10 +16,10 @@ public struct MasterKey: Sendable {
 
     init(_ secret: [UInt8]) {
         self.secret = secret
-        self.id = self.derived(for: Array("id".utf8)).prefix(4).reduce(0) { $0 << 8 | UInt32($1) }
+        self.id = self.deriveKey(for: Array("id".utf8)).prefix(4).reduce(0) { $0 << 8 | UInt32($1) }
     }
 
-    public func derived(for purpose: [UInt8]) -> [UInt8] {
+    public func deriveKey(for purpose: [UInt8]) -> [UInt8] {
         var key = [UInt8](repeating: 0, count: 32)
         let made = HMAC(EVP_sha256(), self.secret, 32, purpose, purpose.count, &key, nil)
         precondition(made != nil, "OpenSSL has no HMAC")
@@ -36,17 +36,17 @@ public final class Keychain: Sendable {
 
     public init(path: String) throws(KeyError) {
         self.path = path
-        self.keys = Mutex(try Self.read(path))
+        self.keys = Mutex(try Self.readKeys(from: path))
     }
 
     public var current: MasterKey { self.keys.withLock { $0[$0.count - 1] } }
 
     /// Returns the key with an id, reloading the file if the id is unknown.
-    public func key(_ id: UInt32) throws(KeyError) -> MasterKey {
-        func find() -> MasterKey? { self.keys.withLock { $0.last { $0.id == id } } }
-        if let key = find() { return key }
-        self.refresh()
-        if let key = find() { return key }
+    public func key(withID id: UInt32) throws(KeyError) -> MasterKey {
+        func findLoadedKey() -> MasterKey? { self.keys.withLock { $0.last { $0.id == id } } }
+        if let key = findLoadedKey() { return key }
+        self.reloadKeys()
+        if let key = findLoadedKey() { return key }
         throw KeyError(
             message:
                 "encrypted with key \(String(id, radix: 16)), which \(self.path) does not have; "
@@ -55,8 +55,8 @@ public final class Keychain: Sendable {
     }
 
     /// Loads keys that were added to the file, and never drops a known key.
-    public func refresh() {
-        guard let found = try? Self.read(self.path) else { return }
+    public func reloadKeys() {
+        guard let found = try? Self.readKeys(from: self.path) else { return }
         let ids = Set(found.map(\.id))
         self.keys.withLock { $0 = $0.filter { !ids.contains($0.id) } + found }
     }
@@ -72,14 +72,14 @@ public final class Keychain: Sendable {
         defer { for descriptor in [file, folder] where descriptor >= 0 { close(descriptor) } }
         guard file >= 0, write(file, line, line.utf8.count) == line.utf8.count, fsync(file) == 0,
             fsync(folder) == 0
-        else { throw Self.failure("write", path) }
+        else { throw Self.makeFileError(action: "write", path: path) }
     }
 
-    private static func read(_ path: String) throws(KeyError) -> [MasterKey] {
+    private static func readKeys(from path: String) throws(KeyError) -> [MasterKey] {
         let file = open(path, O_RDONLY | O_CLOEXEC)
         var status = stat()
         defer { if file >= 0 { close(file) } }
-        guard file >= 0, fstat(file, &status) == 0 else { throw Self.failure("read", path) }
+        guard file >= 0, fstat(file, &status) == 0 else { throw Self.makeFileError(action: "read", path: path) }
         guard status.st_mode & 0o077 == 0 else {
             throw KeyError(
                 message:
@@ -102,7 +102,7 @@ public final class Keychain: Sendable {
         return secrets.map(MasterKey.init)
     }
 
-    private static func failure(_ action: String, _ path: String) -> KeyError {
+    private static func makeFileError(action: String, path: String) -> KeyError {
         KeyError(message: "cannot \(action) \(path): \(String(cString: strerror(errno)))")
     }
 }

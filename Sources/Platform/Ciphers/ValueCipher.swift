@@ -1,13 +1,11 @@
 import CCrypto
 
-/// AES-256-GCM for the values of one store, under a key for each partition; belongs to one thread.
+/// Encrypts the values of one store with AES-256-GCM; not thread-safe.
 ///
-/// ```
-/// id of the master key u32 | nonce 12 | what is encrypted | tag 16
-/// ```
+/// `master key id u32 | nonce 12 | ciphertext | tag 16`
 ///
-/// A partition is one table's, so no key opens two tables. The tag covers the value's place too:
-/// a value that was changed, or moved to another place, does not open.
+/// Each partition has its own key, so no key decrypts two tables. The tag also covers the value's
+/// location, so a value that was changed or moved fails authentication.
 public final class ValueCipher {
     private struct ContextKey: Hashable {
         var master: UInt32
@@ -44,10 +42,10 @@ public final class ValueCipher {
         self.salt = salt ?? randomBytes(16)
     }
 
-    public func seal(_ value: [UInt8], at location: [UInt8], partition: UInt64) -> [UInt8] {
+    public func encrypt(_ value: [UInt8], at location: [UInt8], partition: UInt64) -> [UInt8] {
         let master = self.keys.current
         let context = self.contexts[ContextKey(master: master.id, partition: partition)]
-        let cipher = (context ?? self.makeContext(master, partition)).pointer
+        let cipher = (context ?? self.makeContext(master: master, partition: partition)).pointer
         self.nonce &+= 1
         var sealed = [UInt8](repeating: 0, count: Self.headBytes + value.count + Self.tagBytes)
         let isDone = sealed.withUnsafeMutableBytes { bytes in
@@ -69,7 +67,7 @@ public final class ValueCipher {
     /// Decrypts a value, or returns nil if it fails authentication for this location.
     ///
     /// - Throws: if its master key is missing.
-    public func open(
+    public func decrypt(
         _ sealed: UnsafeRawBufferPointer,
         at location: UnsafeRawBufferPointer,
         partition: UInt64
@@ -80,7 +78,7 @@ public final class ValueCipher {
         else { return nil }
         let master = UInt32(bigEndian: sealed.loadUnaligned(as: UInt32.self))
         var context = self.contexts[ContextKey(master: master, partition: partition)]
-        if context == nil { context = self.makeContext(try self.keys.key(master), partition) }
+        if context == nil { context = self.makeContext(master: try self.keys.key(withID: master), partition: partition) }
         let cipher = context?.pointer
         let text = head + Self.headBytes
         // OpenSSL only reads it.
@@ -95,10 +93,10 @@ public final class ValueCipher {
         return isAuthentic ? value : nil
     }
 
-    private func makeContext(_ master: MasterKey, _ partition: UInt64) -> Context {
+    private func makeContext(master: MasterKey, partition: UInt64) -> Context {
         if self.contexts.count == Self.contextsMax { self.contexts.removeAll() }
         let purpose = Array("values".utf8) + self.salt + partition.bigEndianBytes
-        let context = Context(key: master.derived(for: purpose))
+        let context = Context(key: master.deriveKey(for: purpose))
         self.contexts[ContextKey(master: master.id, partition: partition)] = context
         return context
     }

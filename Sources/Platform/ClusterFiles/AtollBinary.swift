@@ -10,7 +10,7 @@ public import Topology
 public struct AtollBinary: Equatable, Sendable {
     /// The build id: twelve hexadecimal digits.
     public var build: String
-    public var formats: Formats
+    public var formats: FormatVersions
     /// The settings that it supports beyond those that its formats imply.
     public private(set) var features: [String]
 
@@ -19,7 +19,7 @@ public struct AtollBinary: Equatable, Sendable {
 
     public static let own = AtollBinary(build: Self.readOwnBuildID(), formats: .own, features: ["immediate"])
 
-    public init(build: String, formats: Formats, features: [String] = []) {
+    public init(build: String, formats: FormatVersions, features: [String] = []) {
         self.features = features
         self.build = build
         self.formats = formats
@@ -29,7 +29,7 @@ public struct AtollBinary: Equatable, Sendable {
     public init?(build: String, _ formats: NodeAPI.Program.Formats) {
         let (oldest, written, newest) = (formats.oldest, formats.written, formats.newest)
         guard Self.isValidBuildID(build), oldest <= written, written <= newest else { return nil }
-        self.init(build: build, formats: Formats(oldest: oldest, written: written, newest: newest))
+        self.init(build: build, formats: FormatVersions(oldest: oldest, written: written, newest: newest))
     }
 
     /// The binary of a node, with the format of its data in place of the one that it writes.
@@ -44,7 +44,7 @@ public struct AtollBinary: Equatable, Sendable {
             let formats = try? json?["formats"]?.decoded(as: NodeAPI.Program.Formats.self)
         else { return nil }
         self.init(build: build, formats)
-        self.features = json?.texts("features") ?? []
+        self.features = json?.stringArrayMember("features") ?? []
     }
 
     /// Validates a build id, which is untrusted input and is used as a folder name.
@@ -77,7 +77,7 @@ public struct AtollBinary: Equatable, Sendable {
         var id = head.firstRange(of: note).map { Array(head[$0.upperBound...]) } ?? []
         if id.count < self.buildDigits / 2 {
             var writer = ByteWriter()
-            writer.u64(XXHash64.hash((try? Files.read("/proc/self/exe")) ?? []))
+            writer.writeU64(XXHash64.hash((try? Files.read("/proc/self/exe")) ?? []))
             id = writer.bytes
         }
         return id.prefix(self.buildDigits / 2)
@@ -110,7 +110,7 @@ public struct AtollBinary: Equatable, Sendable {
             if loop.now > deadline || Files.size(response) > 1 << 20 { child.killWithDescendants() }
             await loop.sleep(milliseconds: 5)
         }
-        let json = try? JSONValue(parsing: Files.tail(response, limit: 4_096))
+        let json = try? JSONValue(parsing: Files.readTail(response, limit: 4_096))
         if end?.status == 0, end?.signal == 0, let program = AtollBinary(json) { return program }
         throw ClusterError(
             json?["version"]?.string != nil
@@ -124,7 +124,7 @@ public struct AtollBinary: Equatable, Sendable {
 extension AtollBinary {
     /// A feature that the topology uses and this binary lacks, and how to do without it.
     public func missingFeature(for topology: Topology) -> (name: String, hint: String)? {
-        if topology.tables.capacity != nil, self.formats.newest < Formats.capacityAndTraces {
+        if topology.tables.capacity != nil, self.formats.newest < FormatVersions.capacityAndTraces {
             let hint = "Remove 'capacity' from the topology, then run: atoll cluster apply"
             return ("throttling", hint)
         }
@@ -139,6 +139,6 @@ extension AtollBinary {
 extension AtollBinary {
     /// The path of the running binary.
     public static var ownPath: String {
-        linkTarget("/proc/self/exe") ?? Files.absolute(CommandLine.arguments[0])
+        linkTarget("/proc/self/exe") ?? Files.absolutePath(CommandLine.arguments[0])
     }
 }

@@ -12,14 +12,14 @@ public struct BinaryStore {
 
     public init(_ directory: ClusterDirectory) { self.path = directory.programs }
 
-    public func file(of build: String) -> String { "\(self.path)/\(build)/atoll" }
+    public func binaryPath(forBuild build: String) -> String { "\(self.path)/\(build)/atoll" }
 
-    public func has(_ build: String) -> Bool {
-        AtollBinary.isValidBuildID(build) && Files.exists(self.file(of: build))
+    public func contains(build: String) -> Bool {
+        AtollBinary.isValidBuildID(build) && Files.exists(self.binaryPath(forBuild: build))
     }
 
     /// Adds an Atoll binary, validating the copy so that it cannot change afterwards.
-    @MainLoop public func add(_ file: String, on loop: EventLoop) async throws(ClusterError)
+    @MainLoop public func addBinary(_ file: String, on loop: EventLoop) async throws(ClusterError)
         -> AtollBinary
     {
         let example = "Pass an Atoll binary, such as .build/release/atoll."
@@ -28,7 +28,7 @@ public struct BinaryStore {
                 Files.exists(file) ? "\(file) is not an executable" : "there is no file \(file)"
             throw ClusterError(what, hint: example)
         }
-        let copy = try self.copy(file)
+        let copy = try self.makeTemporaryCopy(of: file)
         defer { unlink(copy) }
         let program: AtollBinary
         do throws(ClusterError) {
@@ -37,7 +37,7 @@ public struct BinaryStore {
             throw ClusterError("\(file) cannot be used: \(error.message)", hint: example)
         }
         // Nodes may be running the existing copy.
-        if Files.size(self.file(of: program.build)) != Files.size(copy) {
+        if Files.size(self.binaryPath(forBuild: program.build)) != Files.size(copy) {
             try self.install(copy, as: program)
         }
         return program
@@ -45,19 +45,19 @@ public struct BinaryStore {
 
     /// Adds this process's binary, whose original file may have been replaced.
     public func addRunningBinary() throws(ClusterError) {
-        guard !self.has(AtollBinary.own.build) else { return }
-        try self.install(try self.copy("/proc/self/exe"), as: .own)
+        guard !self.contains(build: AtollBinary.own.build) else { return }
+        try self.install(try self.makeTemporaryCopy(of: "/proc/self/exe"), as: .own)
     }
 
     public func removeAll(except builds: Set<String>) {
-        for name in Files.names(in: self.path) where AtollBinary.isValidBuildID(name) && !builds.contains(name)
+        for name in Files.entryNames(in: self.path) where AtollBinary.isValidBuildID(name) && !builds.contains(name)
         {
             // A leftover only wastes space.
             try? Files.remove("\(self.path)/\(name)")
         }
     }
 
-    private func copy(_ file: String) throws(ClusterError) -> String {
+    private func makeTemporaryCopy(of file: String) throws(ClusterError) -> String {
         let copy = "\(self.path)/atoll.\(getpid())"
         do throws(FileError) {
             try Files.createDirectory(self.path)
@@ -70,9 +70,9 @@ public struct BinaryStore {
     }
 
     private func install(_ copy: String, as program: AtollBinary) throws(ClusterError) {
-        let file = self.file(of: program.build)
+        let file = self.binaryPath(forBuild: program.build)
         do throws(FileError) {
-            try Files.createDirectory(Files.directory(of: file))
+            try Files.createDirectory(Files.parentDirectory(of: file))
             try Files.move(copy, to: file)
         } catch {
             throw ClusterError(error)

@@ -38,7 +38,7 @@ public struct ClusterPorts: Equatable, Sendable {
             self.clients.count == topology.nodes.count, self.peers.count == topology.nodes.count
         else { return nil }
         for region in topology.regions {
-            let first = topology.daxPort(slot: topology.daxSlot(of: region)) + offset
+            let first = topology.daxPort(slot: topology.daxPortRangeIndex(of: region)) + offset
             let ends = region.dax.map { [first, first + $0.nodeCount] } ?? []
             guard ends.allSatisfy(TopologyLimits.ports.contains) else { return nil }
             self.dax.append(UInt16(ends.first ?? 0))
@@ -51,7 +51,7 @@ public struct ClusterPorts: Equatable, Sendable {
     }
 
     /// Returns validated ports, since a cluster may have outgrown the ranges in its topology file.
-    public static func checked(_ topology: Topology, offset: Int) throws(ClusterError)
+    public static func makeValidated(_ topology: Topology, offset: Int) throws(ClusterError)
         -> ClusterPorts
     {
         guard let ports = ClusterPorts(topology, offset: offset) else {
@@ -61,7 +61,7 @@ public struct ClusterPorts: Equatable, Sendable {
             )
         }
         var purposes: [UInt16: String] = [:]
-        for (port, purpose) in ports.all(topology) {
+        for (port, purpose) in ports.allPorts(for: topology) {
             guard let other = purposes.updateValue(purpose, forKey: port) else { continue }
             throw ClusterError(
                 "\(other) and \(purpose) would both use port \(port)",
@@ -73,16 +73,16 @@ public struct ClusterPorts: Equatable, Sendable {
     }
 
     /// Returns the next offset at which all ports are free; nil if there is none.
-    public static func freeOffset(_ topology: Topology, from first: Int) -> Int? {
+    public static func findFreeOffset(_ topology: Topology, from first: Int) -> Int? {
         stride(from: first, through: 40_000, by: 500).first { offset in
             guard let ports = ClusterPorts(topology, offset: offset) else { return false }
-            return ports.all(topology).allSatisfy { !hasListener(port: $0.port) }
-                && (ports.dns == 0 || !Self.isHeldForUDP(ports.dns))
+            return ports.allPorts(for: topology).allSatisfy { !hasListener(port: $0.port) }
+                && (ports.dns == 0 || !Self.isUDPPortInUse(ports.dns))
         }
     }
 
     /// The second column of the kernel's tables is `address:port`, in hexadecimal.
-    private static func isHeldForUDP(_ port: UInt16) -> Bool {
+    private static func isUDPPortInUse(_ port: UInt16) -> Bool {
         let tables = ["/proc/net/udp", "/proc/net/udp6"].flatMap { (try? Files.read($0)) ?? [] }
         return String(decoding: tables, as: UTF8.self).split(separator: "\n").contains { line in
             let local = line.split(separator: " ").dropFirst().first ?? ""
@@ -91,14 +91,14 @@ public struct ClusterPorts: Equatable, Sendable {
     }
 
     /// Returns the ports that clients connect to.
-    public func endpoints(_ topology: Topology) -> [(port: UInt16, purpose: String)] {
+    public func endpointPorts(for topology: Topology) -> [(port: UInt16, purpose: String)] {
         [(self.gateway, "the gateway")]
             + topology.presentRegions.map { (self.regions[Int($0.id.rank)], "region \($0.name)") }
     }
 
     /// Every port with what it is for.
-    public func all(_ topology: Topology) -> [(port: UInt16, purpose: String)] {
-        var ports = self.endpoints(topology) + [(self.control, "the control API")]
+    public func allPorts(for topology: Topology) -> [(port: UInt16, purpose: String)] {
+        var ports = self.endpointPorts(for: topology) + [(self.control, "the control API")]
         ports += topology.presentNodes.map { (self.clients[Int($0.id.index)], "node \($0.name)") }
         ports += topology.presentNodes.map {
             (self.peers[Int($0.id.index)], "node \($0.name) for its peers")
@@ -106,6 +106,6 @@ public struct ClusterPorts: Equatable, Sendable {
         if topology.routing != nil {
             ports += [(self.global, "the global endpoint"), (self.dns, "the name server")]
         }
-        return ports + DaxPlan.declared(topology, self).flatMap(\.ports)
+        return ports + DaxClusterLayout.declaredClusters(in: topology, ports: self).flatMap(\.ports)
     }
 }

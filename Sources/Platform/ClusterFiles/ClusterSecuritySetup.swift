@@ -34,13 +34,13 @@ public struct ClusterSecuritySetup {
     }
 
     /// Creates missing key files before any process of the cluster starts.
-    public func prepare() throws(ClusterError) {
+    public func prepareKeyFiles() throws(ClusterError) {
         unlink(self.directory.clusterKey)
         if self.isClosedInside { try self.restrictInternalAccess() }
         if self.settings.signatures == .checked { try self.createAccessKeysFile() }
         guard let path = self.storageKeys, Files.isMissing(path) else { return }
         // A new key could not decrypt existing data, and would occupy the path of the correct one.
-        let nodes = Files.names(in: self.directory.nodesDirectory)
+        let nodes = Files.entryNames(in: self.directory.nodesDirectory)
         guard !nodes.contains(where: self.directory.holdsData) else {
             throw ClusterError(
                 "the topology sets at-rest: encrypted, but the existing data has no \(path)",
@@ -67,10 +67,10 @@ public struct ClusterSecuritySetup {
 
     /// Creates the access key file, if missing, with a root key for programs that Atoll starts.
     private func createAccessKeysFile() throws(ClusterError) {
-        let keys: JSONValue = ["root": AccessKeyGenerator.json("AKIA")]
-        let text = Array((keys.pretty() + "\n").utf8)
+        let keys: JSONValue = ["root": AccessKeyGenerator.makeCredentials(prefix: "AKIA")]
+        let text = Array((keys.prettyPrinted() + "\n").utf8)
         do throws(FileError) {
-            _ = try Files.createSecret(text, at: self.directory.keysFile)
+            _ = try Files.createPrivateFile(text, at: self.directory.keysFile)
         } catch {
             throw ClusterError(error)
         }

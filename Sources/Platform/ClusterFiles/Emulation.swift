@@ -7,8 +7,8 @@ import UserText
 
 extension ParsedCommand {
     /// The value of `--like`.
-    public func emulator() throws(UsageError) -> Emulator? {
-        guard let name = self.value("--like") else { return nil }
+    public func parseEmulator() throws(UsageError) -> Emulator? {
+        guard let name = self.optionValue("--like") else { return nil }
         guard let emulator = Emulator(rawValue: name) else {
             throw UsageError(
                 "--like \(Escape.terminal(name)) is not a known emulator",
@@ -19,8 +19,8 @@ extension ParsedCommand {
     }
 
     /// The value of an option that names a port.
-    public func port(_ option: String) throws(UsageError) -> UInt16? {
-        guard let text = self.value(option) else { return nil }
+    public func parsePort(_ option: String) throws(UsageError) -> UInt16? {
+        guard let text = self.optionValue(option) else { return nil }
         guard let port = UInt16(text), TopologyLimits.ports.contains(Int(port)) else {
             throw UsageError(
                 "\(option) \(Escape.terminal(text)) is invalid",
@@ -57,13 +57,13 @@ extension ClusterDirectory {
         var text = "atoll: --like accepted these requests, which AWS would have rejected:\n"
         for group in groups.prefix(Self.reasonsShownMax) {
             let others =
-                group.count > 1 ? " and \(DisplayFormat.count(group.count - 1, "more table"))" : ""
-            let count = DisplayFormat.count(group.map(\.count).reduce(0, +), "request")
+                group.count > 1 ? " and \(DisplayFormat.pluralize(group.count - 1, "more table"))" : ""
+            let count = DisplayFormat.pluralize(group.map(\.count).reduce(0, +), "request")
             text += "  \(group[0].operation) \(Escape.terminal(group[0].table))\(others) (\(count))"
             text += "\n    \(Escape.terminal(group[0].reason, max: 300))\n"
         }
         let rest = groups.dropFirst(Self.reasonsShownMax).joined().map(\.count)
             .reduce(list.omitted, +)
-        return rest == 0 ? text : text + "  and \(DisplayFormat.count(rest, "more request"))\n"
+        return rest == 0 ? text : text + "  and \(DisplayFormat.pluralize(rest, "more request"))\n"
     }
 }

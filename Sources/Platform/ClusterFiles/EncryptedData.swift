@@ -6,13 +6,13 @@ import UserText
 extension ClusterDirectory {
     /// Checks a node's file header, because a key file may remain from erased data.
     func isEncrypted(_ node: String) -> Bool {
-        FileCipher.isHeader(FileCipher.header(at: self.dataDirectory(node) + "/db/CURRENT"))
+        FileCipher.isHeader(FileCipher.readHeader(at: self.dataDirectory(node) + "/db/CURRENT"))
     }
 
     /// Rejects data that the target cluster's keys cannot decrypt.
     public func checkDecryptable(with target: ClusterDirectory) throws(ClusterError) {
-        let entries = (try? FileTree.entries(in: self.path)) ?? []
-        let headers = entries.map { FileCipher.header(at: self.path + "/" + $0.path) }
+        let entries = (try? SnapshotFileTree.listEntries(in: self.path)) ?? []
+        let headers = entries.map { FileCipher.readHeader(at: self.path + "/" + $0.path) }
             .filter(FileCipher.isHeader)
         guard !headers.isEmpty else { return }
         do throws(KeyError) {

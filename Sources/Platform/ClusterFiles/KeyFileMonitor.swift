@@ -24,7 +24,7 @@ public struct KeyFileMonitor {
             return nil
         }
         guard Files.isMissing(self.path), !self.bytes.isEmpty else { return nil }
-        if !self.wasLink, (try? Files.createSecret(self.bytes, at: self.path)) == true {
+        if !self.wasLink, (try? Files.createPrivateFile(self.bytes, at: self.path)) == true {
             return "\(self.path) was deleted while the cluster was running and has been restored"
         }
         defer { self.hasReportedMissing = true }
@@ -36,7 +36,7 @@ extension Files {
     /// Makes a file that its owner alone can read, and returns once it is on disk.
     ///
     /// - Returns: false when there is one already, which stays.
-    static func createSecret(_ bytes: [UInt8], at path: String) throws(FileError) -> Bool {
+    static func createPrivateFile(_ bytes: [UInt8], at path: String) throws(FileError) -> Bool {
         let file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
         guard file >= 0 else {
             if errno == EEXIST { return false }

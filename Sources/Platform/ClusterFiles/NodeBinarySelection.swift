@@ -5,7 +5,7 @@ public import ControlAPI
 ///
 /// Nodes use the supervisor's binary until `atoll cluster upgrade` selects another.
 public struct NodeBinarySelection {
-    private struct Change {
+    private struct BinaryChange {
         var program: AtollBinary
         var former: AtollBinary
         /// Whether the cluster has been seen healthy with this binary.
@@ -15,7 +15,7 @@ public struct NodeBinarySelection {
     public let store: BinaryStore
     /// The file that the supervisor was started from.
     private let origin: String
-    private var changes: [String: Change] = [:]
+    private var changes: [String: BinaryChange] = [:]
     /// The last binary that all nodes ran, which added nodes use.
     private var common = AtollBinary.own
 
@@ -24,7 +24,7 @@ public struct NodeBinarySelection {
         self.origin = origin
     }
 
-    public func program(of node: String) -> AtollBinary { self.changes[node]?.program ?? self.common }
+    public func binary(forNode node: String) -> AtollBinary { self.changes[node]?.program ?? self.common }
 
     /// Returns the binary that a node ran before its last upgrade, if any.
     public func previousBinary(of node: String) -> AtollBinary? { self.changes[node]?.former }
@@ -35,32 +35,32 @@ public struct NodeBinarySelection {
     /// Returns the file from which to start a binary.
     ///
     /// If the supervisor's file has been rebuilt, its running binary is copied first.
-    public func file(toStart program: AtollBinary) throws(ClusterError) -> String {
+    public func prepareExecutable(for program: AtollBinary) throws(ClusterError) -> String {
         if AtollBinary.ownPath != self.origin { try self.store.addRunningBinary() }
         return self.path(of: program)
     }
 
     public func path(of program: AtollBinary) -> String {
-        let isOrigin = program.build == AtollBinary.own.build && !self.store.has(program.build)
-        return isOrigin ? self.origin : self.store.file(of: program.build)
+        let isOrigin = program.build == AtollBinary.own.build && !self.store.contains(build: program.build)
+        return isOrigin ? self.origin : self.store.binaryPath(forBuild: program.build)
     }
 
-    public mutating func choose(_ program: AtollBinary, for node: String) {
-        let present = self.program(of: node)
+    public mutating func selectBinary(_ program: AtollBinary, for node: String) {
+        let present = self.binary(forNode: node)
         // Roll back only to a binary that has worked.
         let former = self.isUnverified(node) ? self.previousBinary(of: node) ?? present : present
-        self.changes[node] = Change(program: program, former: former)
+        self.changes[node] = BinaryChange(program: program, former: former)
     }
 
     /// Drops a removed node, so that a later node with its name starts without history.
-    public mutating func forget(_ node: String) { self.changes[node] = nil }
+    public mutating func removeNode(_ node: String) { self.changes[node] = nil }
 
     /// Records that the cluster is healthy with its current binaries, given all of its nodes.
     public mutating func markVerified(_ nodes: [String]) {
         for node in nodes { self.changes[node]?.isVerified = true }
         self.changes = self.changes.filter { nodes.contains($0.key) }
-        guard let first = nodes.first.map(self.program),
-            nodes.allSatisfy({ self.program(of: $0) == first })
+        guard let first = nodes.first.map(self.binary),
+            nodes.allSatisfy({ self.binary(forNode: $0) == first })
         else { return }
         self.common = first
     }
@@ -72,10 +72,10 @@ public struct NodeBinarySelection {
     }
 
     /// Groups nodes by their reported binary, or by the selected one if they do not respond.
-    public func status(_ nodes: [(name: String, report: NodeAPI.Status?)]) -> [ProgramStatus] {
+    public func groupNodesByBinary(_ nodes: [(name: String, report: NodeAPI.Status?)]) -> [ProgramStatus] {
         var lines: [(program: AtollBinary, nodes: [String])] = [(.own, [])]
         for (name, report) in nodes {
-            let chosen = self.program(of: name)
+            let chosen = self.binary(forNode: name)
             let reported = AtollBinary(of: report) ?? chosen
             // A node reports the format of its data instead of the one that its binary writes.
             let program = reported.build == chosen.build ? chosen : reported
@@ -89,7 +89,7 @@ public struct NodeBinarySelection {
             ProgramStatus {
                 ($0.build, $0.formats, $0.nodes) = (program.build, program.reportedFormats, nodes)
                 $0.supervisor = program.build == AtollBinary.own.build
-                $0.file = self.store.has(program.build) ? self.store.file(of: program.build) : nil
+                $0.file = self.store.contains(build: program.build) ? self.store.binaryPath(forBuild: program.build) : nil
             }
         }
     }

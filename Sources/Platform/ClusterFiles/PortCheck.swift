@@ -24,13 +24,13 @@ public import Primitives
 
     /// Whether a port's holder has vanished, or has lost its supervisor and will exit.
     public nonisolated static func isHolderOrphaned(_ port: UInt16) -> Bool {
-        guard let holder = portHolder(port) else { return true }
+        guard let holder = findListeningProcess(port: port) else { return true }
         guard holder.command.contains(" --die-with-parent") else { return false }
-        return ProcessTable.parent(of: holder.pid).map { LocalClusterDiscovery.cluster(of: $0) == nil } ?? true
+        return ProcessTable.parent(of: holder.pid).map { LocalClusterDiscovery.findCluster(of: $0) == nil } ?? true
     }
 
     /// Returns the ports that are still in use after waiting for exiting holders.
-    public func conflicts(
+    public func findConflicts(
         _ ports: [(port: UInt16, purpose: String)],
         at address: ListenAddress = .loopback
     ) async -> [Conflict] {

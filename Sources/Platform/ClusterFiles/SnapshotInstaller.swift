@@ -17,8 +17,8 @@ public struct SnapshotInstaller: Sendable {
     /// The folder in which commands stage files, in a subfolder per process id.
     public var staging: String { self.directory.path + "/staging" }
     public var topology: String { self.directory.path + "/" + Self.topologyName }
-    public var former: String { self.directory.path + "/former" }
-    private var committed: String { self.directory.path + "/loading" }
+    public var replacedFilesPath: String { self.directory.path + "/former" }
+    private var committedPath: String { self.directory.path + "/loading" }
 
     public var origin: String? {
         let bytes = try? Files.read(self.directory.path + "/" + Self.originName)
@@ -28,26 +28,26 @@ public struct SnapshotInstaller: Sendable {
     /// Commits the staged folder: its entries will replace those of the same name, even after a
     /// crash.
     public func commit(staged: String) throws(FileError) {
-        try Files.remove(self.committed)
-        try Files.remove(self.former)
-        try Files.move(staged, to: self.committed)
+        try Files.remove(self.committedPath)
+        try Files.remove(self.replacedFilesPath)
+        try Files.move(staged, to: self.committedPath)
     }
 
     /// Completes a committed replacement, if any; no process may be using the files.
-    public func finish() throws(FileError) {
-        guard Files.exists(self.committed) else { return }
-        try Files.createDirectory(self.former)
+    public func finishPendingInstall() throws(FileError) {
+        guard Files.exists(self.committedPath) else { return }
+        try Files.createDirectory(self.replacedFilesPath)
         // The commit must be durable before any of the moves below.
         try Files.sync(self.directory.path)
-        for name in Files.names(in: self.committed) {
+        for name in Files.entryNames(in: self.committedPath) {
             let target = self.directory.path + "/" + name
             if Files.exists(target) {
-                try Files.remove(self.former + "/" + name)
-                try Files.move(target, to: self.former + "/" + name)
+                try Files.remove(self.replacedFilesPath + "/" + name)
+                try Files.move(target, to: self.replacedFilesPath + "/" + name)
             }
-            try Files.move(self.committed + "/" + name, to: target)
+            try Files.move(self.committedPath + "/" + name, to: target)
         }
-        try Files.remove(self.committed)
+        try Files.remove(self.committedPath)
         try Files.sync(self.directory.path)
     }
 }

@@ -23,7 +23,7 @@ public struct SnapshotStartup: Sendable {
         let path = directory.path + "/" + Self.fileName
         guard let json = try? JSONValue(parsing: Files.read(path)) else { return nil }
         let name = json["name"]?.string ?? "?"
-        self.init(of: name, supervisorPID: json["asked"]?.int ?? 0, faults: json.list("faults"))
+        self.init(of: name, supervisorPID: json["asked"]?.int ?? 0, faults: json.arrayMember("faults"))
     }
 
     public var json: JSONValue {
@@ -37,6 +37,6 @@ public struct SnapshotStartup: Sendable {
     public static func cleanUp(in directory: ClusterDirectory) {
         // Leftovers only waste space, or make the next start a snapshot start too.
         try? Files.remove(directory.path + "/" + self.fileName)
-        try? Files.remove(SnapshotInstaller(in: directory).former)
+        try? Files.remove(SnapshotInstaller(in: directory).replacedFilesPath)
     }
 }

@@ -29,16 +29,16 @@ public struct StartupPlan: Equatable, Sendable {
         in directory: ClusterDirectory,
         isFresh: Bool,
         renewed: [String] = [],
-        _ reader: DataReader
+        _ reader: OfflineNodeReader
     ) throws(ClusterError) {
         self.membership = ClusterMembership(bootstrapping: topology, cluster: cluster)
         self.startsFresh = true
         try directory.checkAccess()
         guard !topology.hasHosts else {
-            try self.attach(in: directory, isFresh: isFresh)
+            try self.prepareAttach(in: directory, isFresh: isFresh)
             return
         }
-        guard !isFresh, let known = try Self.membership(in: directory, reader) else { return }
+        guard !isFresh, let known = try Self.loadMembership(in: directory, reader: reader) else { return }
         guard known.cluster == cluster || known.cluster == SnapshotInstaller(in: directory).origin else {
             throw ClusterError(
                 "\(directory.path) belongs to cluster \(known.cluster), and this is cluster "
@@ -49,34 +49,34 @@ public struct StartupPlan: Equatable, Sendable {
         }
         var membership = known
         for region in Set(renewed).sorted() {
-            guard known.rank(of: region) != nil else {
+            guard known.rank(ofRegion: region) != nil else {
                 let names = known.regions.filter { !$0.isGone }.map(\.name)
                 throw ClusterError(
                     "there is no data for region \(region)"
-                        + Suggestion.suffix(for: region, among: names, otherwise: ""),
+                        + SpellingSuggestion.didYouMeanSuffix(for: region, among: names, otherwise: ""),
                     hint: "Regions with data are \(names.joined(separator: ", "))."
                 )
             }
-            membership.retire(region)
+            membership.retireRegion(region)
         }
         // Manual node additions and removals persist until the topology file is edited.
         let mismatches = membership.mismatches(with: topology).filter { mismatch in
-            mismatch.region.map { membership.isEdited($0, in: topology) } ?? true
+            mismatch.region.map { membership.hasEditedNodes(region: $0, in: topology) } ?? true
         }
         var holdings = RegionTableInventory([:])
         if !mismatches.isEmpty
-            || topology.regions.contains(where: { known.rank(of: $0.name) == nil })
+            || topology.regions.contains(where: { known.rank(ofRegion: $0.name) == nil })
         {
             let summary = StoredTableSummary(known, directory, reader)
             guard !summary.isEmpty || mismatches.isEmpty else { return }
             for region in mismatches.compactMap(\.region) where !summary.dependsOnRegion(region) {
-                membership.retire(region)
+                membership.retireRegion(region)
             }
-            holdings = summary.holdings
+            holdings = summary.inventory
         }
-        let admitted = try Self.applyTopology(topology, to: membership, formerly: known, holdings)
+        let admitted = try Self.applyTopology(topology, to: membership, previous: known, inventory: holdings)
         self.joining = topology.regions.map(\.name).filter {
-            known.rank(of: $0) == nil || renewed.contains($0)
+            known.rank(ofRegion: $0) == nil || renewed.contains($0)
         }
         // There is no existing region to join.
         if self.joining.count == topology.regions.count { self.joining = [] }
@@ -85,7 +85,7 @@ public struct StartupPlan: Equatable, Sendable {
         // Decide from the stored data, so that an interrupted start leaves nothing of a former
         // region.
         let emptied = renewed.flatMap(known.nodes).map(\.name)
-        self.discarded = Files.names(in: directory.nodesDirectory).filter { node in
+        self.discarded = Files.entryNames(in: directory.nodesDirectory).filter { node in
             if emptied.contains(node) { return true }
             guard let stored = reader.membership(directory.dataDirectory(node)) else { return false }
             return admitted.descends(from: stored) && admitted.id(ofNode: node) != stored.id(ofNode: node)
@@ -93,12 +93,12 @@ public struct StartupPlan: Equatable, Sendable {
     }
 
     /// Prepares to attach to nodes on other hosts; any local data belongs to another cluster.
-    private mutating func attach(in directory: ClusterDirectory, isFresh: Bool) throws(ClusterError)
+    private mutating func prepareAttach(in directory: ClusterDirectory, isFresh: Bool) throws(ClusterError)
     {
         self.startsFresh = isFresh
         // Only a region's agents know whether it still has to bootstrap.
-        for region in self.membership.regions { self.membership.markEstablished(region.name) }
-        guard Files.names(in: directory.nodesDirectory).contains(where: directory.holdsData) else {
+        for region in self.membership.regions { self.membership.markRegionBootstrapped(region.name) }
+        guard Files.entryNames(in: directory.nodesDirectory).contains(where: directory.holdsData) else {
             return
         }
         throw ClusterError(
@@ -111,8 +111,8 @@ public struct StartupPlan: Equatable, Sendable {
     private static func applyTopology(
         _ topology: Topology,
         to membership: ClusterMembership,
-        formerly known: ClusterMembership,
-        _ holdings: RegionTableInventory
+        previous known: ClusterMembership,
+        inventory holdings: RegionTableInventory
     ) throws(ClusterError) -> ClusterMembership {
         let fullPlan = TopologyPlan(topology, membership, running: nil, holdings, nodes: .edited)
         guard fullPlan.rejections.isEmpty else {
@@ -124,7 +124,7 @@ public struct StartupPlan: Equatable, Sendable {
         }
         // An erased region gets only the table replicas that are explicitly requested.
         let isRenewed = topology.regions.contains {
-            known.rank(of: $0.name) != nil && membership.rank(of: $0.name) == nil
+            known.rank(ofRegion: $0.name) != nil && membership.rank(ofRegion: $0.name) == nil
         }
         // Node changes wait until the cluster serves, because only then can their moves be
         // reported.
@@ -139,9 +139,9 @@ public struct StartupPlan: Equatable, Sendable {
     }
 
     /// Loads the membership file or, if it is lost, the newest membership stored on a node.
-    private static func membership(
+    private static func loadMembership(
         in directory: ClusterDirectory,
-        _ reader: DataReader
+        reader: OfflineNodeReader
     ) throws(ClusterError) -> ClusterMembership? {
         if Files.exists(directory.membershipFile) {
             do throws(TopologyError) {
@@ -150,10 +150,10 @@ public struct StartupPlan: Equatable, Sendable {
                 // Fall back to the nodes' copies.
             }
         }
-        let nodes = Files.names(in: directory.nodesDirectory)
+        let nodes = Files.entryNames(in: directory.nodesDirectory)
         let storedMemberships = nodes.compactMap { reader.membership(directory.dataDirectory($0)) }
         var latest = storedMemberships.max { $0.version < $1.version }
-        for region in latest?.regions ?? [] { latest?.markEstablished(region.name) }
+        for region in latest?.regions ?? [] { latest?.markRegionBootstrapped(region.name) }
         guard latest != nil || !nodes.contains(where: { directory.holdsData(of: $0) }) else {
             throw ClusterError(
                 "\(directory.path) holds data, but its membership file and the nodes' identity "
@@ -171,14 +171,14 @@ private struct StoredTableSummary {
     private struct Region {
         var name: String
         var isNew: Bool
-        var tables: [DataReader.Table] = []
+        var tables: [OfflineNodeReader.Table] = []
         /// The reason that the region's tables could not be read.
         var problem: String?
     }
 
     private var regions: [Region] = []
 
-    init(_ membership: ClusterMembership, _ directory: ClusterDirectory, _ reader: DataReader) {
+    init(_ membership: ClusterMembership, _ directory: ClusterDirectory, _ reader: OfflineNodeReader) {
         for region in membership.regions where !region.isGone {
             var found = Region(name: region.name, isNew: region.state == .new)
             var version: UInt64 = 0
@@ -220,7 +220,7 @@ private struct StoredTableSummary {
     ///
     /// A new region is always included: an interrupted first start leaves partial stores, and the
     /// other regions list its tables.
-    var holdings: RegionTableInventory {
+    var inventory: RegionTableInventory {
         var tables: [String: [String: [String]]] = [:]
         for region in self.regions where region.problem == nil || region.isNew {
             tables[region.name] = Dictionary(region.tables.map { ($0.name, $0.regions) }) { $1 }

@@ -4,10 +4,10 @@ public import Tracing
 
 extension ParsedCommand {
     /// Parses `--traces` and `--trace-share`; nil without them.
-    public func traces() throws(UsageError) -> TraceSettings? {
+    public func parseTraceSettings() throws(UsageError) -> TraceSettings? {
         let example = "For example: --traces http://localhost:4318 --trace-share 10%"
-        guard let address = self.value("--traces") else {
-            guard self.has("--trace-share") else { return nil }
+        guard let address = self.optionValue("--traces") else {
+            guard self.hasOption("--trace-share") else { return nil }
             throw UsageError("--trace-share requires --traces", hint: example)
         }
         guard var settings = TraceSettings(address: address) else {
@@ -16,8 +16,8 @@ extension ParsedCommand {
                 hint: example + "; a local collector can forward spans to a remote one."
             )
         }
-        guard let share = self.value("--trace-share") else { return settings }
-        guard let millionths = try? Quantity.partsPerMillion(share) else {
+        guard let share = self.optionValue("--trace-share") else { return settings }
+        guard let millionths = try? Quantity.parsePartsPerMillion(share) else {
             throw UsageError("--trace-share \(share) must be between 0% and 100%", hint: example)
         }
         settings.millionths = millionths
@@ -26,7 +26,7 @@ extension ParsedCommand {
 }
 
 extension TraceSettings {
-    public var shareText: String { Quantity.text(partsPerMillion: self.millionths) }
+    public var shareText: String { Quantity.format(partsPerMillion: self.millionths) }
 
     /// The arguments for the gateway, which makes the sampling decision.
     public var gatewayArguments: [String] { self.nodeArguments + ["--trace-share", self.shareText] }

@@ -4,14 +4,14 @@ public import ControlAPI
 /// Renders a plan for a membership change.
 extension ChangePlan {
     /// Renders the differences and the planned moves.
-    public func text(_ style: TextStyle) -> String {
+    public func render(_ style: TextStyle) -> String {
         guard !self.differences.isEmpty else { return "" }
         var table = ReportTable(indent: 2, headings: ["what", "current", "desired", ""])
         for row in self.differences {
             table.addRow([.plain(row.what), .plain(row.now), .plain(row.wished), .dim(row.steps)])
         }
         let moves = self.moves.filter { $0.replicas != 0 }.map {
-            "  \($0.region): \($0.share($0.byRing)) will move; \($0.idealText)\n"
+            "  \($0.region): \($0.formatReplicaShare($0.byRing)) will move; \($0.idealText)\n"
         }
         return table.rendered(style) + moves.joined()
     }
@@ -23,10 +23,10 @@ extension ChangePlan {
 
 extension ChangeStatus.Moves {
     /// `12 of 48 replicas (25 %)`.
-    fileprivate func share(_ count: Int) -> String {
+    fileprivate func formatReplicaShare(_ count: Int) -> String {
         let all = self.replicas
         let percent = all == 0 ? "" : " (\((100 * count + all / 2) / all) %)"
-        return "\(count) of \(DisplayFormat.count(all, "replica"))" + percent
+        return "\(count) of \(DisplayFormat.pluralize(all, "replica"))" + percent
     }
 
     fileprivate var idealText: String { "an even distribution would move \(self.ideal)" }
@@ -40,14 +40,14 @@ extension ChangeStatus {
     }
 
     /// The lines of `atoll status`; empty once the change has ended.
-    public func notice(_ style: TextStyle) -> String {
+    public func renderProgress(_ style: TextStyle) -> String {
         guard self.isInProgress else { return "" }
         return style.yellow("in progress: ") + "\(self.title); \(self.progressText)\n"
             + self.waitsFor.map { "  waiting for \($0)\n" }.joined()
     }
 
     /// How the change ended, in a few words.
-    public func outcome(_ style: TextStyle) -> String {
+    public func renderOutcome(_ style: TextStyle) -> String {
         let time = DisplayFormat.duration(self.elapsedMs * 1_000_000)
         switch self.state {
         case "done": return style.green("done") + " in \(time)"
@@ -57,9 +57,9 @@ extension ChangeStatus {
     }
 
     /// The full report of a change that has ended.
-    public func result(_ style: TextStyle) -> String {
+    public func renderFinalReport(_ style: TextStyle) -> String {
         var text = self.failures.map { "  " + style.red($0) + "\n" }.joined()
-        for moves in self.moves where moves.replicas != 0 { text += "  \(self.text(of: moves))\n" }
+        for moves in self.moves where moves.replicas != 0 { text += "  \(self.formatMoves(moves))\n" }
         var table = ReportTable(
             indent: 2,
             headings: ["node", "replicas before", "now", "leads", ""]
@@ -76,14 +76,14 @@ extension ChangeStatus {
                 "  \(proof.ok ? style.green("✓") : style.red("✗")) \(proof.what): \(proof.after)"
             text += proof.ok ? "\n" : "; expected: \(proof.expected)\n"
         }
-        return text + "\(self.title): \(self.outcome(style))\n"
+        return text + "\(self.title): \(self.renderOutcome(style))\n"
     }
 
-    private func text(of moves: Moves) -> String {
+    private func formatMoves(_ moves: Moves) -> String {
         let text =
-            "\(moves.region): \(moves.share(moves.moved)) moved, \(DisplayFormat.bytes(moves.bytes))"
+            "\(moves.region): \(moves.formatReplicaShare(moves.moved)) moved, \(DisplayFormat.bytes(moves.bytes))"
         guard !self.resumed else { return text + ", since the cluster started" }
         return text + "; planned: \(moves.byRing), \(moves.idealText)"
-            + (moves.undone == 0 ? "" : "; \(DisplayFormat.count(moves.undone, "move")) rolled back")
+            + (moves.undone == 0 ? "" : "; \(DisplayFormat.pluralize(moves.undone, "move")) rolled back")
     }
 }

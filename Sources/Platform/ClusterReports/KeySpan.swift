@@ -18,11 +18,11 @@ public struct KeySpan: Hashable, Comparable, Sendable {
     public static func < (_ lhs: Self, _ rhs: Self) -> Bool { (lhs.from, lhs.to) < (rhs.from, rhs.to) }
 
     /// Returns the token at the start of a boundary; the end of the table has the maximum token.
-    public static func token(of boundary: String) -> UInt64 {
+    public static func token(atBoundary boundary: String) -> UInt64 {
         UInt64(boundary.prefix(16), radix: 16) ?? .max
     }
 
-    public static func boundary(of token: UInt64) -> String {
+    public static func boundary(atToken token: UInt64) -> String {
         let digits = String(token, radix: 16)
         return String(repeating: "0", count: 16 - digits.count) + digits
     }
@@ -51,7 +51,7 @@ public struct KeySpan: Hashable, Comparable, Sendable {
     }
 
     /// Merges overlapping and adjacent spans, and sorts the result.
-    public static func merged(_ spans: [KeySpan]) -> [KeySpan] {
+    public static func mergeOverlapping(_ spans: [KeySpan]) -> [KeySpan] {
         var joined: [KeySpan] = []
         for span in spans.sorted() {
             if let last = joined.last, span.from <= last.to {

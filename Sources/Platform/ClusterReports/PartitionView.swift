@@ -23,10 +23,10 @@ public struct PartitionView {
             self.style.yellow("no node in \($0) responds") + ": its partitions are not shown\n"
         }.joined()
         guard !tables.isEmpty else { return "no tables found\n" + silent }
-        return tables.map(self.text).joined(separator: "\n") + "\n" + self.limits + silent
+        return tables.map(self.renderTable).joined(separator: "\n") + "\n" + self.limits + silent
     }
 
-    private func text(_ table: Listing.Table) -> String {
+    private func renderTable(_ table: Listing.Table) -> String {
         let partitions = table.partitions
         var grid = ReportTable(
             indent: 2,
@@ -35,27 +35,27 @@ public struct PartitionView {
             ],
             shrinking: [.drop("to"), .drop("items"), .shorten("from", to: 12)]
         )
-        for partition in partitions { grid.addRow(Self.row(partition)) }
+        for partition in partitions { grid.addRow(Self.makePartitionRow(partition)) }
         let initialCount = table.bornWith
         let head =
-            self.style.bold(Self.name(table.table, index: table.index)) + " in \(table.region): "
-            + DisplayFormat.count(partitions.count, "partition")
+            self.style.bold(Self.qualifiedName(table.table, index: table.index)) + " in \(table.region): "
+            + DisplayFormat.pluralize(partitions.count, "partition")
             + (initialCount == partitions.count ? "" : ", initially \(initialCount)")
         let lines =
-            Self.splitBlockers(partitions).map(self.style.yellow) + Self.hotKeyLines(partitions)
+            Self.splitBlockerLines(partitions).map(self.style.yellow) + Self.hotKeyLines(partitions)
             + table.underWay.map {
-                self.style.yellow("in progress") + ": " + Self.progress($0)
+                self.style.yellow("in progress") + ": " + Self.formatProgress($0)
             }
-            + Self.retired(table.retired) + Self.history(table.history)
+            + Self.retiredPartitionLines(table.retired) + Self.historyLines(table.history)
         return head + "\n" + grid.rendered(self.style) + lines.map { "  \($0)\n" }.joined()
     }
 
     /// `music`, or `music/by-year` for a global index.
-    public static func name(_ table: String, index: String?) -> String {
+    public static func qualifiedName(_ table: String, index: String?) -> String {
         table + (index.map { "/" + $0 } ?? "")
     }
 
-    private static func row(_ row: Listing.Partition) -> [TableCell] {
+    private static func makePartitionRow(_ row: Listing.Partition) -> [TableCell] {
         let reads = BoundedMetric(exact: row.readUnits, lowerBound: row.readUnitsMin, upperBound: row.readUnitsMax)
         let writes = BoundedMetric(
             exact: row.writeUnits,
@@ -66,7 +66,7 @@ public struct PartitionView {
             .number("\(row.place)"),
             .plain(Self.boundaryText(row.from, key: row.fromKey)), .plain(Self.boundaryText(row.to, key: row.toKey)),
             .number(row.items?.description ?? "–"), .number(row.bytes.map(DisplayFormat.bytes) ?? "–"),
-            .number(reads.text()), .number(writes.text()),
+            .number(reads.formatted()), .number(writes.formatted()),
             row.leader.map(TableCell.plain) ?? .bad("none"),
             .warning(row.hotForNs.map { "hot for " + DisplayFormat.duration($0) } ?? ""),
         ]
@@ -74,13 +74,13 @@ public struct PartitionView {
 
     /// A boundary's position on the token ring, and its key if it is inside an item collection.
     private static func boundaryText(_ boundary: String?, key: String?) -> String {
-        let token = KeySpan.token(of: boundary ?? KeySpan.all.to)
+        let token = KeySpan.token(atBoundary: boundary ?? KeySpan.all.to)
         let hundredths = (token.multipliedFullWidth(by: 20_000).high + 1) / 2
         let share = "\(hundredths / 100).\(String(100 + hundredths % 100).dropFirst())%"
         return share + (key.map { " " + Escape.terminal($0, max: 40) } ?? "")
     }
 
-    private static func splitBlockers(_ partitions: [Listing.Partition]) -> [String] {
+    private static func splitBlockerLines(_ partitions: [Listing.Partition]) -> [String] {
         partitions.compactMap { partition in
             partition.obstacle.map { "partition \(partition.place) cannot be split: \($0)" }
         }
@@ -123,7 +123,7 @@ public struct PartitionView {
             + (repartition.phase == "abandoned" ? ": aborted" : "")
     }
 
-    public static func progress(_ repartition: Listing.InFlightRepartition) -> String {
+    public static func formatProgress(_ repartition: Listing.InFlightRepartition) -> String {
         let (copied, all) = (repartition.bytesCopied, repartition.bytes)
         let sizes = [copied, all].map { $0.map(DisplayFormat.bytes) ?? "?" }
         let isFilling = repartition.phase != "closing"
@@ -132,9 +132,9 @@ public struct PartitionView {
     }
 
     /// Lists the retired partitions that are waiting, and counts the rest, which may be hundreds.
-    private static func retired(_ partitions: [Listing.Retired]) -> [String] {
+    private static func retiredPartitionLines(_ partitions: [Listing.Retired]) -> [String] {
         let waiting = partitions.filter { !$0.waitsFor.isEmpty }
-        let kept = DisplayFormat.count(partitions.count - waiting.count, "partition")
+        let kept = DisplayFormat.pluralize(partitions.count - waiting.count, "partition")
         return waiting.map {
             "retired: \(Self.boundaryText($0.from, key: $0.fromKey)) to \(Self.boundaryText($0.to, key: $0.toKey)), "
                 + "waiting for " + $0.waitsFor.map(Self.waitReasonText).joined(separator: ", ")
@@ -152,11 +152,11 @@ public struct PartitionView {
         }
     }
 
-    private static func history(_ repartitions: [NodeAPI.Succession]) -> [String] {
+    private static func historyLines(_ repartitions: [NodeAPI.Succession]) -> [String] {
         let earlier = repartitions.count - Self.historyMax
         return (earlier > 0 ? ["\(earlier) earlier splits and merges: --json"] : [])
             + repartitions.suffix(Self.historyMax).map { repartition in
-                let time = repartition.endedAtNs.map { TimeText.localTime($0) } ?? "?"
+                let time = repartition.endedAtNs.map { LocalTimeFormat.localTime($0) } ?? "?"
                 return "\(time) \(Self.describeRepartition(repartition))"
             }
     }

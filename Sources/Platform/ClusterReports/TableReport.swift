@@ -18,12 +18,12 @@ public struct TableReport: Sendable {
     private let status: String
     /// Set while the replica lacks its replication permission.
     public let denial: NodeAPI.Status.Denial?
-    private var awaited: Set<String> = []
+    private var awaitedRegions: Set<String> = []
     public private(set) var partitions: [Partition]
 
     /// Returns a region's tables according to its newest catalog, because an isolated node still
     /// reports deleted tables.
-    public static func all(in region: ClusterStatus.Region) -> [TableReport] {
+    public static func collectTables(in region: ClusterStatus.Region) -> [TableReport] {
         let unled = Set(region.unled)
         let nodes = region.nodes.compactMap(\.report)
         let latest = nodes.max { $0.catalog.version < $1.catalog.version }
@@ -41,7 +41,7 @@ public struct TableReport: Sendable {
     }
 
     private mutating func merge(_ table: NodeAPI.Status.Table, leaderless unled: Set<UInt64>) {
-        self.awaited.formUnion(table.waitsFor)
+        self.awaitedRegions.formUnion(table.waitsFor)
         for lead in table.partitions where lead.role == "leader" && !unled.contains(lead.id) {
             // An isolated leader may not know yet that it has been replaced.
             guard let index = self.partitions.firstIndex(where: { $0.id == lead.id }),
@@ -52,11 +52,11 @@ public struct TableReport: Sendable {
     }
 
     public var ledCount: Int { self.partitions.count { $0.leaderReport != nil } }
-    public var items: BoundedMetric { self.sum { $0.items } }
-    public var bytes: BoundedMetric { self.sum { $0.bytes } }
-    public var tombstones: BoundedMetric { self.sum { $0.tombstones } }
+    public var items: BoundedMetric { self.sumOverPartitions { $0.items } }
+    public var bytes: BoundedMetric { self.sumOverPartitions { $0.bytes } }
+    public var tombstones: BoundedMetric { self.sumOverPartitions { $0.tombstones } }
 
-    private func sum(_ count: (NodeAPI.Status.Partition) -> Int?) -> BoundedMetric {
+    private func sumOverPartitions(_ count: (NodeAPI.Status.Partition) -> Int?) -> BoundedMetric {
         let parts = self.partitions.map { partition -> BoundedMetric in
             partition.leaderReport.flatMap(count).map { .exact(UInt64(clamping: $0)) } ?? .unknown
         }
@@ -76,9 +76,9 @@ public struct TableReport: Sendable {
     public var statusCell: TableCell {
         if self.denial != nil, self.status == "ACTIVE" { return .bad("REPLICATION_NOT_AUTHORIZED") }
         if self.isKeyless { return .bad(self.status) }
-        if !self.awaited.isEmpty {
+        if !self.awaitedRegions.isEmpty {
             return .plain(
-                "\(self.status), waiting for \(self.awaited.sorted().joined(separator: ", "))"
+                "\(self.status), waiting for \(self.awaitedRegions.sorted().joined(separator: ", "))"
             )
         }
         guard self.status == "ACTIVE", self.ledCount < self.partitions.count else {

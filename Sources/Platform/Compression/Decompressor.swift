@@ -42,12 +42,12 @@ public final class Decompressor {
     }
 
     /// Returns the next chunk; nil if more input is needed.
-    public func next() throws(CompressionError) -> [UInt8]? {
+    public func nextChunk() throws(CompressionError) -> [UInt8]? {
         while !self.isCorrupt, self.offset < self.input.count || self.mayHoldMore {
             let piece = [UInt8](unsafeUninitializedCapacity: Self.pieceBytesMax) { output, count in
                 let output = UnsafeMutableBufferPointer(rebasing: output[..<Self.pieceBytesMax])
                 count = self.input.withUnsafeBufferPointer {
-                    self.step(UnsafeBufferPointer(rebasing: $0[self.offset...]), into: output)
+                    self.decompressChunk(UnsafeBufferPointer(rebasing: $0[self.offset...]), into: output)
                 }
             }
             self.mayHoldMore = self.isWithinMember && piece.count == Self.pieceBytesMax
@@ -62,7 +62,7 @@ public final class Decompressor {
         if self.isWithinMember { throw .malformed }
     }
 
-    private func step(
+    private func decompressChunk(
         _ input: UnsafeBufferPointer<UInt8>,
         into output: UnsafeMutableBufferPointer<UInt8>
     ) -> Int {

@@ -17,12 +17,12 @@ public final class GzipWriter {
     }
 
     /// Consumes the bytes and returns the compressed output that is ready.
-    public func append(_ bytes: [UInt8]) -> [UInt8] { self.compress(bytes, Z_NO_FLUSH) }
+    public func append(_ bytes: [UInt8]) -> [UInt8] { self.compress(bytes, flushMode: Z_NO_FLUSH) }
 
     /// The rest of the member.
-    public func finish() -> [UInt8] { self.compress([], Z_FINISH) }
+    public func finish() -> [UInt8] { self.compress([], flushMode: Z_FINISH) }
 
-    private func compress(_ bytes: [UInt8], _ flush: Int32) -> [UInt8] {
+    private func compress(_ bytes: [UInt8], flushMode flush: Int32) -> [UInt8] {
         var out: [UInt8] = []
         bytes.withUnsafeBufferPointer { input in
             // zlib does not write to its input.

@@ -24,8 +24,8 @@ public enum Inflater {
     ) throws(CompressionError) -> [UInt8] {
         switch String(decoding: coding, as: UTF8.self).lowercased() {
         case "identity": Array(bytes)
-        case "gzip": try self.gzip(bytes, limit: self.requestBytesMax)
-        case "deflate": try self.deflate(bytes, limit: self.requestBytesMax)
+        case "gzip": try self.decompressGzip(bytes, limit: self.requestBytesMax)
+        case "deflate": try self.decompressZlib(bytes, limit: self.requestBytesMax)
         default: throw .unknownCoding
         }
     }
@@ -34,7 +34,7 @@ public enum Inflater {
     /// does.
     ///
     /// - Throws: for malformed input, more than `limit` bytes of output, or too many members.
-    public static func gzip(
+    public static func decompressGzip(
         _ bytes: ArraySlice<UInt8>,
         limit: Int
     ) throws(CompressionError) -> [UInt8] {
@@ -57,7 +57,7 @@ public enum Inflater {
     /// Decompresses the zlib format, which HTTP calls deflate.
     ///
     /// - Throws: for malformed input or more than `limit` bytes of output.
-    public static func deflate(
+    public static func decompressZlib(
         _ bytes: ArraySlice<UInt8>,
         limit: Int
     ) throws(CompressionError) -> [UInt8] {

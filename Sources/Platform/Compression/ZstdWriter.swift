@@ -12,12 +12,12 @@ public final class ZstdWriter {
     deinit { ZSTD_freeCCtx(self.context) }
 
     /// Consumes the bytes and returns the compressed output that is ready.
-    public func append(_ bytes: [UInt8]) -> [UInt8] { self.compress(bytes, ZSTD_e_continue) }
+    public func append(_ bytes: [UInt8]) -> [UInt8] { self.compress(bytes, directive: ZSTD_e_continue) }
 
     /// Returns the rest of the frame.
-    public func finish() -> [UInt8] { self.compress([], ZSTD_e_end) }
+    public func finish() -> [UInt8] { self.compress([], directive: ZSTD_e_end) }
 
-    private func compress(_ bytes: [UInt8], _ directive: ZSTD_EndDirective) -> [UInt8] {
+    private func compress(_ bytes: [UInt8], directive: ZSTD_EndDirective) -> [UInt8] {
         var result: [UInt8] = []
         bytes.withUnsafeBytes { input in
             var source = ZSTD_inBuffer(src: input.baseAddress, size: input.count, pos: 0)

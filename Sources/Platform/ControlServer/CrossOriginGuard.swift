@@ -25,7 +25,7 @@ public struct CrossOriginGuard: Sendable {
     }
 
     /// Returns the error for a request; nil if it may proceed.
-    public func rejection(_ request: HTTPRequest, _ bytes: [UInt8]) -> ControlResponse? {
+    public func checkRequest(_ request: HTTPRequest, bytes: [UInt8]) -> ControlResponse? {
         let host = String(decoding: bytes[request.host], as: UTF8.self)
         guard request.hasLoopbackHost(bytes) else {
             return .error(421, "\(host) is not a loopback host name; use 127.0.0.1")

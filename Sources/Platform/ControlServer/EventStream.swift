@@ -11,20 +11,20 @@ import HTTP
 
     init(_ tcp: TCPConnection) {
         self.tcp = tcp
-        tcp.append { ResponseWriter.appendStreamingHead(.events, to: &$0) }
+        tcp.appendOutput { ResponseWriter.appendStreamingHead(.events, to: &$0) }
     }
 
     /// Aborts the connection; an interested client reconnects.
     public func close() { self.tcp.abort() }
 
     /// Sends an event; returns false if the client has disconnected or is too slow.
-    public func send(_ event: String, _ data: [UInt8]) -> Bool {
+    public func send(event: String, data: [UInt8]) -> Bool {
         guard self.tcp.isOpen else { return false }
         guard self.tcp.pendingBytes + data.count <= Self.pendingBytesMax else {
             self.tcp.abort()
             return false
         }
-        self.tcp.append { out in
+        self.tcp.appendOutput { out in
             out += "event: \(event)\ndata: ".utf8
             out += data
             out += "\n\n".utf8

@@ -29,7 +29,7 @@ public struct ControlRequest: Sendable {
         (self.isRemote, self.isClientWaiting) = (isRemote, isClientWaiting)
     }
 
-    public func value(_ name: String) -> String? { self.query.first { $0.name == name }?.value }
+    public func queryValue(_ name: String) -> String? { self.query.first { $0.name == name }?.value }
 }
 
 /// A JSON response of the control API.
@@ -68,9 +68,9 @@ public enum ServerResponse {
 @MainLoop public final class HTTPServer {
     public typealias Handler = @MainLoop (ControlRequest) async -> ServerResponse
 
-    public let pageGuard = CrossOriginGuard()
+    public let crossOriginGuard = CrossOriginGuard()
     private let handler: Handler
-    private let remote: RemoteAccess?
+    private let remote: RemoteAccessPolicy?
     private var listeners: [TCPListener] = []
     private var writer: ResponseWriter
     private var connections: [ObjectIdentifier: TCPConnection] = [:]
@@ -84,7 +84,7 @@ public enum ServerResponse {
     public init(
         _ loop: EventLoop,
         port: UInt16,
-        remote: RemoteAccess? = nil,
+        remote: RemoteAccessPolicy? = nil,
         _ handler: @escaping Handler
     ) throws(LoopError) {
         (self.handler, self.remote, self.port) = (handler, remote, port)
@@ -92,7 +92,7 @@ public enum ServerResponse {
         let outer = remote.map { [$0.address] } ?? []
         do throws(LoopError) {
             for address in outer == [.wildcard] ? outer : [.loopback] + outer {
-                let listener = try loop.listen(port: self.port, at: address) { self.accept($0) }
+                let listener = try loop.listen(port: self.port, at: address) { self.acceptConnection($0) }
                 self.listeners.append(listener)
                 self.port = listener.port
             }
@@ -109,7 +109,7 @@ public enum ServerResponse {
         for connection in self.connections.values { connection.close() }
     }
 
-    private func accept(_ tcp: TCPConnection) {
+    private func acceptConnection(_ tcp: TCPConnection) {
         let isRemote = self.remote != nil && !tcp.isFromLoopback
         guard self.connections.count < Self.connectionsMax,
             !isRemote || self.remoteCount < Self.remoteConnectionsMax
@@ -120,40 +120,40 @@ public enum ServerResponse {
         limits.bodyBytesMax = 4 << 20
         var parser = RequestParser(limits: limits)
         var isBusy = false
-        func advance() {
+        func processBufferedRequests() {
             do throws(HTTPError) {
                 while !isBusy, tcp.isOpen {
                     guard let request = try parser.next() else {
-                        if parser.takeContinue() {
-                            tcp.append { ResponseWriter.appendContinue(to: &$0) }
+                        if parser.takePending100Continue() {
+                            tcp.appendOutput { ResponseWriter.append100Continue(to: &$0) }
                         }
-                        return tcp.awaitRequest()
+                        return tcp.resumeReadingOrClose()
                     }
                     let rejection =
                         isRemote
-                        ? self.remote?.rejection(request, parser.bytes)
-                        : self.rejection(request, parser.bytes, on: tcp)
+                        ? self.remote?.checkRequest(request, bytes: parser.bytes)
+                        : self.checkLocalRequest(request, bytes: parser.bytes, on: tcp)
                     if let rejection {
                         self.respond(.control(rejection), to: request, on: tcp)
                         continue
                     }
                     isBusy = true
                     let controlRequest = Self.makeRequest(request, bytes: parser.bytes, isRemote: isRemote) { tcp.isOpen }
-                    MainLoop.start {
+                    MainLoop.startTask {
                         let response = await self.handler(controlRequest)
                         isBusy = false
                         self.respond(response, to: request, on: tcp)
-                        advance()
+                        processBufferedRequests()
                     }
                 }
             } catch {
-                tcp.append { self.writer.append(error, to: &$0) }
+                tcp.appendOutput { self.writer.appendErrorResponse(error, to: &$0) }
                 tcp.close()
             }
         }
         tcp.onRead = { bytes in
             parser.append(bytes)
-            advance()
+            processBufferedRequests()
         }
         tcp.onEnd = {
             guard isBusy else { return tcp.close() }
@@ -167,13 +167,13 @@ public enum ServerResponse {
     }
 
     /// Rejects changes from other local users, because requests can run programs and delete files.
-    private func rejection(_ request: HTTPRequest, _ bytes: [UInt8], on tcp: TCPConnection)
+    private func checkLocalRequest(_ request: HTTPRequest, bytes: [UInt8], on tcp: TCPConnection)
         -> ControlResponse?
     {
         guard request.method == .get || request.method == .head || tcp.caller != .other else {
             return .error(403, "only the user who started this cluster may change it")
         }
-        return self.pageGuard.rejection(request, bytes)
+        return self.crossOriginGuard.checkRequest(request, bytes: bytes)
     }
 
     private func respond(_ response: ServerResponse, to request: HTTPRequest, on tcp: TCPConnection) {
@@ -203,7 +203,7 @@ public enum ServerResponse {
             tcp.onEnd = nil
             return begin(EventStream(tcp))
         }
-        tcp.append { self.writer.append(head, body: body, fields: Array(fields.utf8), to: &$0) }
+        tcp.appendOutput { self.writer.appendResponse(head, body: body, fields: Array(fields.utf8), to: &$0) }
         if !request.keepsAlive { tcp.close() }
     }
 
@@ -213,7 +213,7 @@ public enum ServerResponse {
         isRemote: Bool,
         while isWanted: @escaping @MainLoop () -> Bool
     ) -> ControlRequest {
-        let query = PercentCoding.parameters(in: bytes[request.query])
+        let query = PercentCoding.parseQueryParameters(in: bytes[request.query])
         return ControlRequest(
             request.method,
             PercentCoding.decoded(bytes[request.path]),

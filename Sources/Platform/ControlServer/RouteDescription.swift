@@ -25,7 +25,7 @@ struct RouteDescription {
         self.allowsRemote = route.method == .get
     }
 
-    func matches(_ path: String) -> Bool {
+    func matches(path: String) -> Bool {
         self.pathParameter.map { path.hasPrefix($0.prefix) } ?? (path == self.path)
     }
 
@@ -36,12 +36,12 @@ struct RouteDescription {
 
     /// The route as `GET /v1` lists it, such as `/v1/conflicts?limit=N`.
     var exampleTarget: String {
-        let query = self.queryParameters.map { "\($0.name)=\(Self.placeholder($0))" }
+        let query = self.queryParameters.map { "\($0.name)=\(Self.examplePlaceholder(for: $0))" }
         let path = self.pathParameter.map { $0.prefix + $0.name.uppercased() } ?? self.path
         return query.isEmpty ? path : path + "?" + query.joined(separator: "&")
     }
 
-    private static func placeholder(_ parameter: JSONShape.Member) -> String {
+    private static func examplePlaceholder(for parameter: JSONShape.Member) -> String {
         switch (parameter.name, parameter.shape.nonNull) {
         case ("among", _): "A,B"
         case ("last", _): "SECONDS"

@@ -17,9 +17,9 @@ import JSON
         invalid: @escaping (APIError) -> APIError = { $0 },
         handler: @escaping @MainLoop (Request, ControlRequest) async throws(APIError) -> Response
     ) {
-        self.append(RouteDescription(route)) { http, _ in
+        self.registerRoute(RouteDescription(route)) { http, _ in
             let request = Result { () throws(APIError) in
-                try route.decode(path: http.path, query: http.query, body: http.body)
+                try route.decodeRequest(path: http.path, query: http.query, body: http.body)
             }
             do throws(APIError) {
                 let response = try await handler(request.mapError(invalid).get(), http)
@@ -33,27 +33,27 @@ import JSON
     /// Adds a route whose handler reads the request and builds a response of `mediaType` itself.
     ///
     /// A route without a summary is internal, and is left out of the index and the description.
-    public mutating func addRaw<Request, Response>(
+    public mutating func addRawRoute<Request, Response>(
         _ route: Route<Request, Response>,
         mediaType: String = "application/json",
         handler: @escaping @MainLoop (ControlRequest) async -> ServerResponse
     ) {
-        self.append(RouteDescription(route, mediaType: mediaType)) { http, _ in
+        self.registerRoute(RouteDescription(route, mediaType: mediaType)) { http, _ in
             await handler(http)
         }
     }
 
     /// Adds `GET /v1` and `GET /v1/openapi.json`, which also cover routes that are added later.
-    public mutating func addDescription() {
+    public mutating func addDocumentationRoutes() {
         let index = Route<NoParameters, [String: [String]]>(.get, "/v1", "Lists the routes.")
-        self.append(RouteDescription(index)) { .control(ControlResponse(200, $1.index)) }
+        self.registerRoute(RouteDescription(index)) { .control(ControlResponse(200, $1.index)) }
         let description = Route<NoParameters, JSONValue>(
             .get,
             "/v1/openapi.json",
             "Describes this API in OpenAPI 3.1."
         )
-        self.append(RouteDescription(description)) { _, router in
-            .control(ControlResponse(200, OpenAPI.document(router.publicRoutes)))
+        self.registerRoute(RouteDescription(description)) { _, router in
+            .control(ControlResponse(200, OpenAPIGenerator.makeDocument(router.publicRoutes)))
         }
     }
 
@@ -68,9 +68,9 @@ import JSON
     }
 
     public func respond(to request: ControlRequest) async -> ServerResponse {
-        let candidates = self.entries.filter { $0.route.matches(request.path) }
+        let candidates = self.entries.filter { $0.route.matches(path: request.path) }
         guard let entry = candidates.first(where: { $0.route.method == request.method }) else {
-            return .control(Self.mismatch(request.path, candidates.map(\.route.method.name)))
+            return .control(Self.noRouteResponse(path: request.path, allowedMethods: candidates.map(\.route.method.name)))
         }
         guard entry.route.allowsRemote || !request.isRemote else {
             let message = "\(request.method.name) \(request.path) is served only on loopback"
@@ -79,11 +79,11 @@ import JSON
         return await entry.handler(request, self)
     }
 
-    private mutating func append(_ route: RouteDescription, handler: @escaping Handler) {
+    private mutating func registerRoute(_ route: RouteDescription, handler: @escaping Handler) {
         self.entries.append((route, handler))
     }
 
-    private static func mismatch(_ path: String, _ methods: [String]) -> ControlResponse {
+    private static func noRouteResponse(path: String, allowedMethods methods: [String]) -> ControlResponse {
         guard !methods.isEmpty else {
             return .error(404, "no route \(path)", hint: "GET /v1 lists the routes.")
         }

@@ -55,7 +55,7 @@ public struct ClusterTimeline: Sendable {
 
     private var samples: [(at: UInt64, bytes: [UInt8])] = []
     public private(set) var sampleBytes = 0
-    public private(set) var faults: [FaultBand] = []
+    public private(set) var faults: [TimelineFault] = []
     public private(set) var events: [TimelineEvent] = []
     /// An experiment's expectations and their current results.
     public var experiment = JSONValue.null
@@ -85,7 +85,7 @@ public struct ClusterTimeline: Sendable {
 
     /// Appends the newest sample and returns its serialized form.
     @discardableResult
-    public mutating func append(_ sample: TimelineSample) -> [UInt8] {
+    public mutating func appendSample(_ sample: TimelineSample) -> [UInt8] {
         precondition(sample.at >= self.samples.last?.at ?? 0, "moments come in their order")
         let bytes = sample.json.serialized()
         self.samples.append((sample.at, bytes))
@@ -93,24 +93,24 @@ public struct ClusterTimeline: Sendable {
         let isOver =
             self.samples.count > self.limits.samplesMax || self.sampleBytes > self.limits.bytesMax
         // Drop in batches, to avoid shifting the array on every append.
-        if isOver { self.dropOldest(self.samples.count / 8 + 1) }
+        if isOver { self.dropOldestSamples(self.samples.count / 8 + 1) }
         return bytes
     }
 
-    private mutating func dropOldest(_ count: Int) {
+    private mutating func dropOldestSamples(_ count: Int) {
         for sample in self.samples.prefix(count) { self.sampleBytes -= sample.bytes.count }
         self.samples.removeFirst(count)
         let start = self.samples.first?.at ?? 0
         self.faults.removeAll { $0.to.map { $0 < start } ?? false }
     }
 
-    public mutating func add(_ event: TimelineEvent) {
-        self.events.add(event, limit: self.limits.eventsMax)
+    public mutating func addEvent(_ event: TimelineEvent) {
+        self.events.insertInTimeOrder(event, limit: self.limits.eventsMax)
     }
 
     /// Adds or updates a fault, and returns whether anything changed.
     @discardableResult
-    public mutating func upsert(_ fault: FaultBand) -> Bool {
+    public mutating func upsertFault(_ fault: TimelineFault) -> Bool {
         if let index = self.faults.lastIndex(where: { $0.id == fault.id }) {
             guard self.faults[index] != fault else { return false }
             self.faults[index] = fault
@@ -131,7 +131,7 @@ public struct ClusterTimeline: Sendable {
     public var end: UInt64 { self.samples.last?.at ?? 0 }
 
     /// Serializes the timeline as JSON, limited to the `last` microseconds.
-    public func bytes(last: UInt64 = .max) -> [UInt8] {
+    public func serialized(last: UInt64 = .max) -> [UInt8] {
         let start = self.end - min(self.end, last)
         let first = self.samples.firstIndex { $0.at >= start } ?? self.samples.endIndex
         var out = self.head.serialized()

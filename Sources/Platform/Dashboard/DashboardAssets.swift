@@ -4,12 +4,12 @@ import Primitives
 
 /// The dashboard's files, served individually or bundled into one HTML file.
 public enum DashboardAssets {
-    private static let modules = Self.files(ending: ".js")
-    private static let styles = Self.files(ending: ".css")
+    private static let modules = Self.embeddedFiles(withSuffix: ".js")
+    private static let styles = Self.embeddedFiles(withSuffix: ".css")
     private static let folder = "/page/"
 
-    private static func files(ending: String) -> [(name: String, bytes: [UInt8])] {
-        EmbeddedFiles.names.filter { $0.hasPrefix("page/") && $0.hasSuffix(ending) }.map {
+    private static func embeddedFiles(withSuffix: String) -> [(name: String, bytes: [UInt8])] {
+        EmbeddedFiles.names.filter { $0.hasPrefix("page/") && $0.hasSuffix(withSuffix) }.map {
             (String($0.dropFirst("page/".count)), EmbeddedFiles.bytes(of: $0))
         }
     }
@@ -29,36 +29,36 @@ public enum DashboardAssets {
     // MARK: Served
 
     /// Returns the dashboard of a running cluster; `token` authorizes changes.
-    public static func livePage(token: String) -> (html: [UInt8], headerLines: String) {
-        self.servedPage("<meta name=\"atoll-token\" content=\"\(token)\">\n", nonce: token)
+    public static func makeLivePage(token: String) -> (html: [UInt8], headerLines: String) {
+        self.makeServedPage(extraHead: "<meta name=\"atoll-token\" content=\"\(token)\">\n", nonce: token)
     }
 
     /// Returns a dashboard that replays the timeline at `/v1/film`.
-    public static func replayPage(nonce: String) -> (html: [UInt8], headerLines: String) {
-        self.servedPage("<meta name=\"atoll-film\" content=\"/v1/film\">\n", nonce: nonce)
+    public static func makeReplayPage(nonce: String) -> (html: [UInt8], headerLines: String) {
+        self.makeServedPage(extraHead: "<meta name=\"atoll-film\" content=\"/v1/film\">\n", nonce: nonce)
     }
 
-    private static func servedPage(
-        _ more: String,
+    private static func makeServedPage(
+        extraHead more: String,
         nonce: String
     ) -> (html: [UInt8], headerLines: String) {
         let styles = self.styles.map {
             "<link rel=\"stylesheet\" href=\"\(self.folder)\($0.name)\">\n"
         }.joined()
         let head =
-            more + styles + self.importMap("{\"atoll/\": \"\(self.folder)\"}", nonce: nonce)
+            more + styles + self.renderImportMap("{\"atoll/\": \"\(self.folder)\"}", nonce: nonce)
         let policy =
             "default-src 'none'; script-src 'self' 'nonce-\(nonce)'; style-src 'self'; "
             + "img-src data:; connect-src 'self'; base-uri 'none'; form-action 'none'; "
             + "frame-ancestors 'none'"
         return (
-            self.page(Array(head.utf8)),
+            self.renderTemplate(head: Array(head.utf8)),
             "\r\nContent-Security-Policy: \(policy)\r\nCache-Control: no-store"
                 + "\r\nReferrer-Policy: no-referrer\r\nX-Content-Type-Options: nosniff"
         )
     }
 
-    private static func importMap(_ imports: String, nonce: String) -> String {
+    private static func renderImportMap(_ imports: String, nonce: String) -> String {
         """
         <script type="importmap" nonce="\(nonce)">{"imports": \(imports)}</script>
         <script type="module" nonce="\(nonce)">import "atoll/main.js";</script>
@@ -69,7 +69,7 @@ public enum DashboardAssets {
     // MARK: Saved
 
     /// Returns a self-contained HTML file that replays a timeline.
-    public static func standalonePage(_ timeline: [UInt8]) -> [UInt8] {
+    public static func makeStandalonePage(_ timeline: [UInt8]) -> [UInt8] {
         let imports = self.modules.map { module in
             "\"atoll/\(module.name)\": \"data:text/javascript;base64,"
                 + String(decoding: Base64.encoded(module.bytes), as: UTF8.self) + "\""
@@ -82,14 +82,14 @@ public enum DashboardAssets {
         var head = "<meta http-equiv=\"Content-Security-Policy\" content=\"\(policy)\">\n"
         head += "<style>\n\(styles)</style>\n"
         head += "<script type=\"application/json\" id=\"film\">"
-        let rest = "</script>\n" + self.importMap("{\(imports)}", nonce: "saved")
-        return self.page(Array(head.utf8) + self.escaped(timeline) + rest.utf8)
+        let rest = "</script>\n" + self.renderImportMap("{\(imports)}", nonce: "saved")
+        return self.renderTemplate(head: Array(head.utf8) + self.escapeForScriptTag(timeline) + rest.utf8)
     }
 
     /// Escapes `<` so that the data cannot close its script element.
     ///
     /// It works on bytes, because a combining mark can hide a `<` within a `Character`.
-    public static func escaped(_ json: [UInt8]) -> [UInt8] {
+    public static func escapeForScriptTag(_ json: [UInt8]) -> [UInt8] {
         var out: [UInt8] = []
         out.reserveCapacity(json.count + json.count / 64)
         for byte in json {
@@ -103,7 +103,7 @@ public enum DashboardAssets {
         as: UTF8.self
     )
 
-    private static func page(_ head: [UInt8]) -> [UInt8] {
+    private static func renderTemplate(head: [UInt8]) -> [UInt8] {
         let parts = self.template.split(separator: "ATOLL_HEAD\n", maxSplits: 1)
         guard parts.count == 2 else { preconditionFailure("the template has a place for its head") }
         return Array(parts[0].utf8) + head + parts[1].utf8

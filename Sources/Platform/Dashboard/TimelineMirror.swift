@@ -10,7 +10,7 @@ public struct TimelineMirror: Sendable {
     public var links: [(from: Int, to: Int)] = []
     /// One sample per second within ``span``, oldest first.
     public var samples: [TimelineSample] = []
-    public var faults: [FaultBand] = []
+    public var faults: [TimelineFault] = []
     /// The events, oldest first.
     public var events: [TimelineEvent] = []
     /// The retention period in microseconds.
@@ -99,13 +99,13 @@ public struct TimelineMirror: Sendable {
     @discardableResult
     private mutating func add(event json: JSONValue) -> Bool {
         guard let event = TimelineEvent(json) else { return false }
-        self.events.add(event, limit: Self.eventsMax)
+        self.events.insertInTimeOrder(event, limit: Self.eventsMax)
         return true
     }
 
     @discardableResult
     private mutating func upsert(fault json: JSONValue) -> Bool {
-        guard let fault = FaultBand(json) else { return false }
+        guard let fault = TimelineFault(json) else { return false }
         if let index = self.faults.lastIndex(where: { $0.id == fault.id }) {
             self.faults[index] = fault
         } else {

@@ -7,7 +7,7 @@ extension TimelineSample {
     init?(_ json: JSONValue, regions: Int, nodes: Int, links: Int) {
         guard let at = json["at"]?.uint64 else { return nil }
         self.init(at: at)
-        let columns = Columns(json: json)
+        let columns = ColumnReader(json: json)
         self.regions = (0..<regions).map { index in
             var region = Region()
             region.reads = columns["reads", index]?.uint64
@@ -36,14 +36,14 @@ extension TimelineSample {
         }
         self.triggers = (json["triggers"]?.array ?? []).compactMap { Trigger($0, regions: regions) }
         self.caches = (json["caches"]?.array ?? []).compactMap { Cache($0, regions: regions) }
-        self.route = json["route"].flatMap { Route($0, regions: regions) }
-        self.clocks = json["clocks"].map(Clocks.init)
+        self.route = json["route"].flatMap { GlobalEndpointState($0, regions: regions) }
+        self.clocks = json["clocks"].map(ClockOffsets.init)
         self.strong = (json["strong"]?.array ?? []).map { StrongTableState($0, regions: regions) }
         self.strongUnshown = json["strongUnshown"]?.int ?? 0
         self.conflicts = json["conflicts"]?.uint64
     }
 
-    private struct Columns {
+    private struct ColumnReader {
         var json: JSONValue
 
         subscript(name: String, index: Int) -> JSONValue? {
@@ -53,7 +53,7 @@ extension TimelineSample {
     }
 }
 
-extension FaultBand {
+extension TimelineFault {
     init?(_ json: JSONValue) {
         guard let id = json["id"]?.string, let from = json["from"]?.uint64,
             let state = json["state"]?.string.flatMap(State.init(rawValue:))

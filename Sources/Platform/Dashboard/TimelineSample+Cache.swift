@@ -28,7 +28,7 @@ extension TimelineSample {
         public var compared: UInt64?
         public var stale: UInt64?
         /// The time until the last stale item expires; nil if it is served until evicted.
-        public var left: UInt64?
+        public var staleTimeRemaining: UInt64?
         /// The first stale items, for the dashboard.
         public var examples: [JSONValue] = []
 
@@ -38,14 +38,14 @@ extension TimelineSample {
         }
 
         var json: JSONValue {
-            func metric(_ value: UInt64?) -> JSONValue { value.map { .integer($0) } ?? .null }
+            func encodeMetric(_ value: UInt64?) -> JSONValue { value.map { .integer($0) } ?? .null }
             return [
                 "name": .string(self.name), "region": .integer(self.region),
                 "nodes": .array(self.nodes.map { .string($0.name) }),
                 "states": .array(self.nodes.map { .string($0.state) }),
-                "hits": metric(self.hits), "misses": metric(self.misses),
-                "compared": metric(self.compared), "stale": metric(self.stale),
-                "left": metric(self.left), "examples": .array(self.examples),
+                "hits": encodeMetric(self.hits), "misses": encodeMetric(self.misses),
+                "compared": encodeMetric(self.compared), "stale": encodeMetric(self.stale),
+                "left": encodeMetric(self.staleTimeRemaining), "examples": .array(self.examples),
             ]
         }
 
@@ -59,7 +59,7 @@ extension TimelineSample {
             }
             (self.hits, self.misses) = (json["hits"]?.uint64, json["misses"]?.uint64)
             (self.compared, self.stale) = (json["compared"]?.uint64, json["stale"]?.uint64)
-            self.left = json["left"]?.uint64
+            self.staleTimeRemaining = json["left"]?.uint64
             self.examples = json["examples"]?.array ?? []
         }
     }

@@ -2,7 +2,7 @@ import JSON
 
 extension TimelineSample {
     /// The clock offsets of a multi-host cluster; nil entries are unknown.
-    public struct Clocks: Equatable, Sendable {
+    public struct ClockOffsets: Equatable, Sendable {
         /// A clock's offset and error bound, in microseconds.
         public struct Offset: Equatable, Sendable {
             public var ahead: Int
@@ -41,16 +41,16 @@ extension TimelineSample {
         }
 
         var json: JSONValue {
-            func column(_ offsets: [Offset?]) -> JSONValue {
+            func encodeOffsets(_ offsets: [Offset?]) -> JSONValue {
                 .array(
                     offsets.map { $0.map { [.integer($0.ahead), .integer($0.error)] } ?? .null }
                 )
             }
-            return ["regions": column(self.regions), "hosts": column(self.hosts)]
+            return ["regions": encodeOffsets(self.regions), "hosts": encodeOffsets(self.hosts)]
         }
 
         init(_ json: JSONValue) {
-            func column(_ name: String) -> [Offset?] {
+            func encodeOffsets(_ name: String) -> [Offset?] {
                 (json[name]?.array ?? []).map {
                     guard let pair = $0.array?.compactMap(\.int), pair.count == 2 else {
                         return nil
@@ -58,7 +58,7 @@ extension TimelineSample {
                     return Offset(ahead: pair[0], error: pair[1])
                 }
             }
-            self.init(regions: column("regions"), hosts: column("hosts"))
+            self.init(regions: encodeOffsets("regions"), hosts: encodeOffsets("hosts"))
         }
     }
 }

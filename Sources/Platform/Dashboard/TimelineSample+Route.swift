@@ -2,7 +2,7 @@ import JSON
 
 extension TimelineSample {
     /// The global endpoint's state; only the policy is known while the gateway does not respond.
-    public struct Route: Equatable, Sendable {
+    public struct GlobalEndpointState: Equatable, Sendable {
         public struct Region: Equatable, Sendable {
             /// `healthy` or `unhealthy`; `failing` and `recovering` on the way to the other.
             public var health: String
@@ -24,13 +24,13 @@ extension TimelineSample {
         public init(policy: String) { self.policy = policy }
 
         var json: JSONValue {
-            func column(_ word: (Region) -> String?) -> JSONValue {
+            func encodeRegionColumn(_ word: (Region) -> String?) -> JSONValue {
                 .array(self.regions.map { $0.flatMap(word).map { .string($0) } ?? .null })
             }
             return [
                 "policy": .string(self.policy),
                 "targets": self.targets.map { .array($0.map { .integer($0) }) } ?? .null,
-                "health": column(\.health), "off": column(\.off),
+                "health": encodeRegionColumn(\.health), "off": encodeRegionColumn(\.off),
             ]
         }
 

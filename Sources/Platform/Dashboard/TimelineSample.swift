@@ -55,7 +55,7 @@ public struct TimelineSample: Sendable {
         public init() {}
 
         /// Records that the regions share no table; a faulted link keeps its state.
-        public mutating func markUnshared() {
+        public mutating func markNoSharedTable() {
             self.sharesTable = false
             if self.state == .open { self.state = .unused }
         }
@@ -68,9 +68,9 @@ public struct TimelineSample: Sendable {
     public var links: [RegionLink] = []
     public var triggers: [Trigger] = []
     public var caches: [Cache] = []
-    public var route: Route?
+    public var route: GlobalEndpointState?
     /// The clock offsets; nil if the cluster runs on one machine.
-    public var clocks: Clocks?
+    public var clocks: ClockOffsets?
     public internal(set) var strong: [StrongTableState] = []
     /// The number of MRSC tables that are omitted.
     public internal(set) var strongUnshown = 0
@@ -82,16 +82,16 @@ public struct TimelineSample: Sendable {
     public var json: JSONValue {
         var json: JSONValue = [
             "at": .integer(self.at),
-            "reads": Self.column(self.regions.map(\.reads)),
-            "writes": Self.column(self.regions.map(\.writes)),
-            "errors": Self.column(self.regions.map(\.errors)),
-            "waiting": Self.column(self.regions.map(\.waiting)),
+            "reads": Self.encodeMetricColumn(self.regions.map(\.reads)),
+            "writes": Self.encodeMetricColumn(self.regions.map(\.writes)),
+            "errors": Self.encodeMetricColumn(self.regions.map(\.errors)),
+            "waiting": Self.encodeMetricColumn(self.regions.map(\.waiting)),
             "outages": .array(self.regions.map { $0.outage.map { .string($0) } ?? .null }),
             "states": .array(self.nodes.map { .string($0.state) }),
-            "leads": Self.column(self.nodes.map(\.leads)),
+            "leads": Self.encodeMetricColumn(self.nodes.map(\.leads)),
             "links": .array(self.links.map { .string($0.state.rawValue) }),
-            "lag": Self.column(self.links.map(\.lag)),
-            "arrived": Self.column(self.links.map(\.arrived)),
+            "lag": Self.encodeMetricColumn(self.links.map(\.lag)),
+            "arrived": Self.encodeMetricColumn(self.links.map(\.arrived)),
             "behind": .array(self.links.map(\.behind)),
             "oldest": .array(self.links.map(\.oldest)),
             "conflicts": self.conflicts.map { .integer($0) } ?? .null,
@@ -109,7 +109,7 @@ public struct TimelineSample: Sendable {
         return json
     }
 
-    private static func column(_ metrics: [UInt64?]) -> JSONValue {
+    private static func encodeMetricColumn(_ metrics: [UInt64?]) -> JSONValue {
         .array(metrics.map { $0.map { .integer($0) } ?? .null })
     }
 }

@@ -12,7 +12,7 @@ public enum DemoFiles {
         let paths = EmbeddedFiles.names.filter { $0.hasPrefix(folder) && $0 != sharedActions }
         let demos = paths.map { path in
             let name = String(path.dropFirst(folder.count).prefix { $0 != "." })
-            return read(path).adding([
+            return read(path).addingMembers([
                 "name": .string(name), "regions": 2, "nodes": 1, "partitions": 1,
                 "actions": [:], "readings": [:],
             ])
@@ -22,7 +22,7 @@ public enum DemoFiles {
 
     private static func read(_ path: String) -> JSONValue {
         do {
-            let document = try YAMLParser.document(in: EmbeddedFiles.bytes(of: path), .template)
+            let document = try YAMLParser.parseDocument(in: EmbeddedFiles.bytes(of: path), rules: .template)
             return document.map(self.json) ?? .null
         } catch {
             fatalError("\(path):\(error.line ?? 1): \(error.message)")

@@ -106,7 +106,7 @@ public final class AppendFile {
             }
         }
         self.buffer.removeAll(keepingCapacity: self.buffer.capacity <= 2 * Self.bytesMax)
-        if failed != 0 { self.fail(LoopError(-failed, while: "write \(self.path)")) }
+        if failed != 0 { self.closeWithError(LoopError(-failed, while: "write \(self.path)")) }
     }
 
     /// Flushes and closes the file; later appends are ignored.
@@ -117,7 +117,7 @@ public final class AppendFile {
         self.file = -1
     }
 
-    private func fail(_ error: LoopError) {
+    private func closeWithError(_ error: LoopError) {
         Glibc.close(self.file)
         self.file = -1
         self.failure = error

@@ -11,7 +11,7 @@ public final class BlockingSocket {
     public init(port: UInt16, timeoutMilliseconds: Int, ofAnyUser: Bool = false) throws(LoopError) {
         self.port = port
         let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue) | O_CLOEXEC | O_NONBLOCK, 0)
-        if descriptor < 0 { throw systemError("create a socket") }
+        if descriptor < 0 { throw makeErrnoError("create a socket") }
         self.descriptor = descriptor
         var one: Int32 = 1
         setsockopt(
@@ -22,11 +22,11 @@ public final class BlockingSocket {
             socklen_t(MemoryLayout<Int32>.size)
         )
         let action = "connect to 127.0.0.1:\(port)"
-        let status = withAddress(.loopback, port) {
+        let status = withSocketAddress(.loopback, port: port) {
             Glibc.connect(descriptor, $0, socklen_t(MemoryLayout<sockaddr_in>.size))
         }
-        guard status == 0 || errno == EINPROGRESS else { throw systemError(action) }
-        try self.wait(for: POLLOUT, timeoutMilliseconds, action)
+        guard status == 0 || errno == EINPROGRESS else { throw makeErrnoError(action) }
+        try self.waitUntilReady(for: POLLOUT, timeoutMilliseconds: timeoutMilliseconds, action: action)
         var failure: Int32 = 0
         var length = socklen_t(MemoryLayout<Int32>.size)
         getsockopt(descriptor, SOL_SOCKET, SO_ERROR, &failure, &length)
@@ -65,9 +65,9 @@ public final class BlockingSocket {
             if sent >= 0 {
                 offset += sent
             } else if errno == EAGAIN {
-                try self.wait(for: POLLOUT, timeoutMilliseconds, "write to port \(self.port)")
+                try self.waitUntilReady(for: POLLOUT, timeoutMilliseconds: timeoutMilliseconds, action: "write to port \(self.port)")
             } else if errno != EINTR {
-                throw systemError("write to port \(self.port)")
+                throw makeErrnoError("write to port \(self.port)")
             }
         }
     }
@@ -86,22 +86,22 @@ public final class BlockingSocket {
             }
             if failure == 0 { return bytes }
             if failure == EAGAIN {
-                try self.wait(for: POLLIN, timeoutMilliseconds, "read from port \(self.port)")
+                try self.waitUntilReady(for: POLLIN, timeoutMilliseconds: timeoutMilliseconds, action: "read from port \(self.port)")
             } else if failure != EINTR {
                 throw LoopError(-failure, while: "read from port \(self.port)")
             }
         }
     }
 
-    private func wait(for events: Int32, _ milliseconds: Int, _ action: String) throws(LoopError) {
+    private func waitUntilReady(for events: Int32, timeoutMilliseconds milliseconds: Int, action: String) throws(LoopError) {
         var entry = pollfd(fd: self.descriptor, events: Int16(events), revents: 0)
         while true {
             let ready = poll(&entry, 1, Int32(clamping: milliseconds))
             if ready > 0 { return }
             if ready == 0 { throw LoopError(-ETIMEDOUT, while: action) }
-            if errno != EINTR { throw systemError(action) }
+            if errno != EINTR { throw makeErrnoError(action) }
         }
     }
 }
 
-private func systemError(_ action: String) -> LoopError { LoopError(-errno, while: action) }
+private func makeErrnoError(_ action: String) -> LoopError { LoopError(-errno, while: action) }

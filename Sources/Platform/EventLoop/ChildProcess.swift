@@ -48,7 +48,7 @@ public final class ChildProcess: LoopHandle {
         }
 
         /// Has the kernel send a signal when this process ends, however it does.
-        public mutating func endWithParent(signal: String) {
+        public mutating func terminateWithParent(signal: String) {
             let wrapper = "/usr/bin/setpriv"
             guard access(wrapper, X_OK) == 0 else { return }
             self.arguments = ["--pdeathsig", signal, "--", self.program] + self.arguments
@@ -57,7 +57,7 @@ public final class ChildProcess: LoopHandle {
     }
 
     fileprivate(set) public var pid: Int32 = 0
-    fileprivate var input: ChildInput?
+    fileprivate var input: ChildStdinPipe?
     fileprivate var onExit: ((_ status: Int64, _ signal: Int32) -> Void)?
 
     fileprivate init(_ state: LoopState, _ onExit: @escaping (Int64, Int32) -> Void) {
@@ -73,7 +73,7 @@ public final class ChildProcess: LoopHandle {
         guard let process = self.pointer(as: uv_process_t.self) else {
             throw LoopError(UV_ESRCH.rawValue, while: "signal process \(self.pid)")
         }
-        try check(uv_process_kill(process, signal), "signal process \(self.pid)")
+        try checkStatus(uv_process_kill(process, signal), while: "signal process \(self.pid)")
     }
 
     /// Kills the child and all of its current descendants.
@@ -93,14 +93,14 @@ public final class ChildProcess: LoopHandle {
 
     private static func children(of pid: Int32) -> [Int32] {
         directoryEntries("/proc/\(pid)/task").flatMap { thread in
-            let list = fileBytes("/proc/\(pid)/task/\(thread)/children") ?? []
+            let list = readFileBytes("/proc/\(pid)/task/\(thread)/children") ?? []
             return list.split(separator: 0x20).compactMap {
                 Int32(String(decoding: $0, as: UTF8.self))
             }
         }
     }
 
-    fileprivate func start(_ command: Command, _ input: ChildInput) -> Int32 {
+    fileprivate func spawn(_ command: Command, input: ChildStdinPipe) -> Int32 {
         guard let process = self.pointer(as: uv_process_t.self),
             let inputStream = input.pointer(as: uv_stream_t.self)
         else { return UV_EINVAL.rawValue }
@@ -129,7 +129,7 @@ public final class ChildProcess: LoopHandle {
         }
         var options = uv_process_options_t()
         options.exit_cb = { process, status, signal in
-            owner(process?.pointee.data, ChildProcess.self)?.exited(status, signal)
+            handleOwner(from: process?.pointee.data, as: ChildProcess.self)?.handleExit(status: status, signal: signal)
         }
         options.file = UnsafePointer(program)
         options.args = arguments.base
@@ -145,7 +145,7 @@ public final class ChildProcess: LoopHandle {
         }
     }
 
-    private func exited(_ status: Int64, _ signal: Int32) {
+    private func handleExit(status: Int64, signal: Int32) {
         let onExit = self.onExit.take()
         self.closeInput()
         self.beginClose()
@@ -159,11 +159,11 @@ public final class ChildProcess: LoopHandle {
 }
 
 /// Our end of a child's standard input; nothing is ever written to it.
-private final class ChildInput: LoopHandle {
+private final class ChildStdinPipe: LoopHandle {
     init(_ state: LoopState) throws(LoopError) {
         super.init(state, UV_NAMED_PIPE)
         guard let pipe = self.pointer(as: uv_pipe_t.self) else { return }
-        try check(uv_pipe_init(state.loop, pipe, 0), "create a pipe")
+        try checkStatus(uv_pipe_init(state.loop, pipe, 0), while: "create a pipe")
         self.register()
     }
 
@@ -197,8 +197,8 @@ extension EventLoop {
         onExit: @escaping (_ status: Int64, _ signal: Int32) -> Void
     ) throws(LoopError) -> ChildProcess {
         let child = ChildProcess(self.state, onExit)
-        let input = try ChildInput(self.state)
-        let status = child.start(command, input)
+        let input = try ChildStdinPipe(self.state)
+        let status = child.spawn(command, input: input)
         // Even a failed uv_spawn has initialised the handle, which must then be closed.
         child.register()
         if status < 0 {

@@ -14,7 +14,7 @@ public final class EventLoop {
         _ = signal(SIGPIPE, SIG_IGN)
         self.state = try LoopState()
         do {
-            try self.state.startHooks()
+            try self.state.installIterationHooks()
         } catch {
             self.state.shutDown()
             throw error
@@ -92,14 +92,14 @@ final class LoopState {
         self.loop.pointee.data = Unmanaged.passUnretained(self).toOpaque()
     }
 
-    func startHooks() throws(LoopError) {
-        try TurnHook.start(self, UV_PREPARE)
-        try TurnHook.start(self, UV_CHECK)
+    func installIterationHooks() throws(LoopError) {
+        try LoopIterationHook.install(on: self, type: UV_PREPARE)
+        try LoopIterationHook.install(on: self, type: UV_CHECK)
     }
 
-    func needsFlush(_ connection: TCPConnection) { self.unflushed.append(connection) }
+    func scheduleFlush(_ connection: TCPConnection) { self.unflushed.append(connection) }
 
-    func endTurn() {
+    func finishIteration() {
         if self.hasRun {
             self.hasRun = false
             self.onTurnEnd?()
@@ -137,23 +137,23 @@ final class LoopState {
 }
 
 /// Ends a turn after I/O (libuv's check phase) or before blocking (its prepare phase).
-private final class TurnHook: LoopHandle {
-    static func start(_ state: LoopState, _ type: uv_handle_type) throws(LoopError) {
-        let hook = TurnHook(state, type)
+private final class LoopIterationHook: LoopHandle {
+    static func install(on state: LoopState, type: uv_handle_type) throws(LoopError) {
+        let hook = LoopIterationHook(state, type)
         if type == UV_PREPARE, let prepare = hook.pointer(as: uv_prepare_t.self) {
-            try check(uv_prepare_init(state.loop, prepare), "prepare the event loop")
+            try checkStatus(uv_prepare_init(state.loop, prepare), while: "prepare the event loop")
             hook.register()
-            uv_prepare_start(prepare) { TurnHook.turnEnded($0?.pointee.data) }
+            uv_prepare_start(prepare) { LoopIterationHook.handleIterationEnd($0?.pointee.data) }
         } else if let after = hook.pointer(as: uv_check_t.self) {
-            try check(uv_check_init(state.loop, after), "prepare the event loop")
+            try checkStatus(uv_check_init(state.loop, after), while: "prepare the event loop")
             hook.register()
-            uv_check_start(after) { TurnHook.turnEnded($0?.pointee.data) }
+            uv_check_start(after) { LoopIterationHook.handleIterationEnd($0?.pointee.data) }
         }
         if let handle = hook.handle { uv_unref(handle) }
     }
 
-    private static func turnEnded(_ data: UnsafeMutableRawPointer?) {
+    private static func handleIterationEnd(_ data: UnsafeMutableRawPointer?) {
         guard let data else { return }
-        Unmanaged<TurnHook>.fromOpaque(data).takeUnretainedValue().state.endTurn()
+        Unmanaged<LoopIterationHook>.fromOpaque(data).takeUnretainedValue().state.finishIteration()
     }
 }

@@ -38,9 +38,9 @@ public struct ListenAddress: Equatable, Sendable {
 }
 
 /// Calls `body` with the address of a port.
-func withAddress<Value>(
+func withSocketAddress<Value>(
     _ address: ListenAddress,
-    _ port: UInt16,
+    port: UInt16,
     _ body: (UnsafePointer<sockaddr>) -> Value
 ) -> Value {
     if address.isIPv6 {

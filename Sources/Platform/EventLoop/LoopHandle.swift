@@ -58,19 +58,19 @@ public class LoopHandle {
 
 /// Recovers the object behind a handle inside a callback, and notes that this turn ran something.
 @inline(__always)
-func owner<Owner: LoopHandle>(_ data: UnsafeMutableRawPointer?, _ type: Owner.Type) -> Owner? {
+func handleOwner<Owner: LoopHandle>(from data: UnsafeMutableRawPointer?, as type: Owner.Type) -> Owner? {
     guard let data else { return nil }
     let owner = Unmanaged<Owner>.fromOpaque(data).takeUnretainedValue()
     owner.state.hasRun = true
     return owner
 }
 
-/// libuv's callback for room to read into: one buffer serves all handles of a loop.
-func lendReadBuffer(
+/// Implements libuv's allocation callback with the one read buffer that a loop's handles share.
+func provideReadBuffer(
     _ handle: UnsafeMutablePointer<uv_handle_t>?,
     _ suggestedBytes: Int,
     _ buffer: UnsafeMutablePointer<uv_buf_t>?
 ) {
-    guard let state = owner(handle?.pointee.data, LoopHandle.self)?.state else { return }
+    guard let state = handleOwner(from: handle?.pointee.data, as: LoopHandle.self)?.state else { return }
     buffer?.pointee = uv_buf_t(base: state.readBuffer, len: LoopState.readBufferBytes)
 }

@@ -21,11 +21,11 @@ public final class LoopTimer: LoopHandle {
         guard let handle = timer.pointer(as: uv_timer_t.self) else { return timer }
         uv_timer_init(state.loop, handle)
         timer.register()
-        let delay = state.milliseconds(until: after)
+        let delay = state.timerDelayMilliseconds(for: after)
         let interval = every.map { max(1, $0.roundedUpToMilliseconds) } ?? 0
         uv_timer_start(
             handle,
-            { owner($0?.pointee.data, LoopTimer.self)?.fired() },
+            { handleOwner(from: $0?.pointee.data, as: LoopTimer.self)?.handleExpiration() },
             delay,
             interval
         )
@@ -38,7 +38,7 @@ public final class LoopTimer: LoopHandle {
         self.beginClose()
     }
 
-    private func fired() {
+    private func handleExpiration() {
         guard let body = self.body else { return }
         if !self.repeats { self.cancel() }
         self.state.isInTimers = true
@@ -56,7 +56,7 @@ extension EventLoop {
     /// timer's callback it becomes one millisecond, so that a chain of them cannot keep I/O from
     /// running.
     @discardableResult
-    public func timer(
+    public func startTimer(
         afterNanoseconds: UInt64,
         everyNanoseconds: UInt64? = nil,
         _ body: @escaping () -> Void
@@ -70,7 +70,7 @@ extension LoopState {
     ///
     /// libuv counts from the floor of its cached millisecond clock, so a plain rounding up would
     /// fire up to a millisecond early.
-    fileprivate func milliseconds(until nanoseconds: UInt64) -> UInt64 {
+    fileprivate func timerDelayMilliseconds(for nanoseconds: UInt64) -> UInt64 {
         if nanoseconds == 0 { return self.isInTimers ? 1 : 0 }
         uv_update_time(self.loop)
         let (deadline, overflow) = uv_hrtime().addingReportingOverflow(nanoseconds)

@@ -25,7 +25,7 @@ extension EventLoop {
         done: @escaping (OneShotFailure?) -> Void
     ) -> OneShotRequest {
         let open = OneShotRequest(done)
-        open.timer = self.timer(afterNanoseconds: timeout) { open.finish(.timedOut) }
+        open.timer = self.startTimer(afterNanoseconds: timeout) { open.finish(.timedOut) }
         self.connect(port: port, at: address, ofAnyUser: ofAnyUser) { result in
             switch result {
             case .success(let tcp):

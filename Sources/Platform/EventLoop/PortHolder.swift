@@ -4,7 +4,7 @@ import Glibc
 ///
 /// Linux only: the listening socket's inode from `/proc/net/tcp`, then the process that has it open
 /// from `/proc/*/fd`.
-public func portHolder(_ port: UInt16) -> (pid: Int32, command: String)? {
+public func findListeningProcess(port: UInt16) -> (pid: Int32, command: String)? {
     let inodes = listeningInodes(port)
     if inodes.isEmpty { return nil }
     let targets = inodes.map { "socket:[\($0)]" }
@@ -24,10 +24,10 @@ public func hasListener(port: UInt16) -> Bool { !listeningInodes(port).isEmpty }
 
 /// A process's command line with its arguments, or its short name when it has none.
 private func processCommand(_ pid: Int32) -> String? {
-    guard var bytes = fileBytes("/proc/\(pid)/cmdline") else { return nil }
+    guard var bytes = readFileBytes("/proc/\(pid)/cmdline") else { return nil }
     while bytes.last == 0 { bytes.removeLast() }
     if bytes.isEmpty {
-        guard let name = fileBytes("/proc/\(pid)/comm") else { return nil }
+        guard let name = readFileBytes("/proc/\(pid)/comm") else { return nil }
         return String(decoding: name.prefix { $0 != 0x0A }, as: UTF8.self)
     }
     return String(decoding: bytes.map { $0 == 0 ? 0x20 : $0 }, as: UTF8.self)
@@ -37,7 +37,7 @@ private func processCommand(_ pid: Int32) -> String? {
 private let commandLengthMax = 60
 
 func portInUseMessage(_ port: UInt16) -> String {
-    guard let holder = portHolder(port) else {
+    guard let holder = findListeningProcess(port: port) else {
         return "port \(port) is in use ("
             + (hasListener(port: port)
                 ? "by a process of another user)"
@@ -92,7 +92,7 @@ public func linkTarget(_ path: String) -> String? {
 }
 
 /// A whole file; nil when it cannot be read, and `errno` says why.
-public func fileBytes(_ path: String) -> [UInt8]? {
+public func readFileBytes(_ path: String) -> [UInt8]? {
     let descriptor = open(path, O_RDONLY | O_CLOEXEC)
     if descriptor < 0 { return nil }
     defer { Glibc.close(descriptor) }

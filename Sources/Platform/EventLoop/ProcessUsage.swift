@@ -19,7 +19,7 @@ public struct ProcessUsage: Equatable, Sendable {
         // RUSAGE_SELF is an enum of its own in C.
         getrusage(__rusage_who_t(RUSAGE_SELF.rawValue), &usage)
         return ProcessUsage(
-            cpuNanoseconds: nanoseconds(usage.ru_utime) + nanoseconds(usage.ru_stime),
+            cpuNanoseconds: toNanoseconds(usage.ru_utime) + toNanoseconds(usage.ru_stime),
             residentBytes: measuredResidentBytes()
         )
     }
@@ -47,13 +47,13 @@ public func raiseFileDescriptorLimit() -> UInt64 {
     return UInt64(limit.rlim_cur)
 }
 
-private func nanoseconds(_ time: timeval) -> UInt64 {
+private func toNanoseconds(_ time: timeval) -> UInt64 {
     UInt64(time.tv_sec) * 1_000_000_000 + UInt64(time.tv_usec) * 1_000
 }
 
 /// The second field of `statm` counts resident pages.
 private func measuredResidentBytes() -> UInt64 {
-    guard let bytes = fileBytes("/proc/self/statm") else { return 0 }
+    guard let bytes = readFileBytes("/proc/self/statm") else { return 0 }
     let fields = String(decoding: bytes, as: UTF8.self).split(separator: " ")
     guard fields.count > 1, let pages = UInt64(fields[1]) else { return 0 }
     return pages * UInt64(max(0, sysconf(Int32(_SC_PAGESIZE))))

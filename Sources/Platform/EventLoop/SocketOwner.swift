@@ -20,19 +20,19 @@ public enum SocketOwner: Sendable {
         guard probe >= 0 else { return true }
         defer { close(probe) }
         var (address, size) = (sockaddr_in(), socklen_t(MemoryLayout<sockaddr_in>.size))
-        let status = withAddress(.loopback, 0) { bind(probe, $0, size) }
+        let status = withSocketAddress(.loopback, port: 0) { bind(probe, $0, size) }
         guard status == 0, listen(probe, 1) == 0 else { return true }
         _ = withUnsafeMutablePointer(to: &address) {
             $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { getsockname(probe, $0, &size) }
         }
-        return SocketQuery(local: address, remote: .init()).lookUp()?.idiag_inode ?? 0 != 0
+        return SockDiagQuery(local: address, remote: .init()).lookUpSocket()?.idiag_inode ?? 0 != 0
     }
 
     init(local: sockaddr_in, remote: sockaddr_in, wasDialled: Bool) {
-        var found = SocketQuery(local: remote, remote: local).lookUp()
+        var found = SockDiagQuery(local: remote, remote: local).lookUpSocket()
         // A connection has no owner until it is accepted, so check the listener.
         if wasDialled, found?.idiag_inode == 0 {
-            found = SocketQuery(local: remote, remote: .init()).lookUp()
+            found = SockDiagQuery(local: remote, remote: .init()).lookUpSocket()
         }
         guard let found, found.idiag_inode != 0 || Self.isSupported else {
             self = .unknown
@@ -49,7 +49,7 @@ public enum SocketOwner: Sendable {
 }
 
 /// A `sock_diag(7)` query for one socket, in the kernel's memory layout.
-private struct SocketQuery {
+private struct SockDiagQuery {
     private var header = nlmsghdr()
     private var request = inet_diag_req_v2()
 
@@ -74,7 +74,7 @@ private struct SocketQuery {
     /// Returns the socket's record; nil if the kernel lacks `sock_diag`.
     ///
     /// The record is all zeros if there is no such socket, or no free descriptor for the query.
-    func lookUp() -> inet_diag_msg? { self.reply()?.socket }
+    func lookUpSocket() -> inet_diag_msg? { self.queryKernel()?.socket }
 
     /// The kernel's reply, up to the end of its first attribute.
     struct Reply {
@@ -95,7 +95,7 @@ private struct SocketQuery {
         }
     }
 
-    func reply() -> Reply? {
+    func queryKernel() -> Reply? {
         let kind = Int32(SOCK_DGRAM.rawValue | SOCK_CLOEXEC.rawValue)
         let kernel = socket(AF_NETLINK, kind, NETLINK_SOCK_DIAG)
         guard kernel >= 0 else {
@@ -129,11 +129,11 @@ extension TCPConnection {
 
     var peerState: PeerState {
         // Atoll's own connections between hosts never half-close.
-        guard self.cipher == nil, let local = self.address(by: uv_tcp_getsockname),
-            let remote = self.address(by: uv_tcp_getpeername)
+        guard self.cipher == nil, let local = self.socketAddress(using: uv_tcp_getsockname),
+            let remote = self.socketAddress(using: uv_tcp_getpeername)
         else { return .closed }
         guard ListenAddress(remote).isLoopback, Self.kernelReportsSockets,
-            let reply = SocketQuery(local: remote, remote: local).reply()
+            let reply = SockDiagQuery(local: remote, remote: local).queryKernel()
         else { return .unknown }
         return reply.isReadable ? .halfClosed : .closed
     }
@@ -144,8 +144,8 @@ extension TCPConnection {
     }
 
     func ownerOfPeer(wasDialled: Bool) -> SocketOwner {
-        guard let local = self.address(by: uv_tcp_getsockname),
-            let remote = self.address(by: uv_tcp_getpeername), ListenAddress(remote).isLoopback
+        guard let local = self.socketAddress(using: uv_tcp_getsockname),
+            let remote = self.socketAddress(using: uv_tcp_getpeername), ListenAddress(remote).isLoopback
         else { return .other }
         return SocketOwner(local: local, remote: remote, wasDialled: wasDialled)
     }

@@ -53,7 +53,7 @@ public final class TCPConnection: LoopHandle {
     init(_ state: LoopState) throws(LoopError) {
         super.init(state, UV_TCP)
         guard let tcp = self.pointer(as: uv_tcp_t.self) else { return }
-        try check(uv_tcp_init(state.loop, tcp), "create a socket")
+        try checkStatus(uv_tcp_init(state.loop, tcp), while: "create a socket")
         self.register()
     }
 
@@ -77,7 +77,7 @@ public final class TCPConnection: LoopHandle {
     }
 
     /// Lets an encoder append straight to the output buffer, without an array of its own.
-    public func append(_ body: (inout [UInt8]) -> Void) {
+    public func appendOutput(_ body: (inout [UInt8]) -> Void) {
         guard self.isOpen, !self.isClosing else { return }
         let before = self.outbound.count
         body(&self.outbound)
@@ -104,7 +104,7 @@ public final class TCPConnection: LoopHandle {
         if sent < 0 && sent != Int(UV_EAGAIN.rawValue) { return self.failWriting(Int32(sent)) }
         let taken = max(0, sent)
         if taken < count {
-            self.writeRest(from: taken, on: stream)
+            self.writeRemainderAsync(from: taken, on: stream)
         }
         if self.outbound.capacity > self.retainedBytesMax {
             self.outbound = []
@@ -126,10 +126,10 @@ public final class TCPConnection: LoopHandle {
         }
         if self.isQueued || self.inflight != nil { return }
         self.isQueued = true
-        self.state.needsFlush(self)
+        self.state.scheduleFlush(self)
     }
 
-    private func writeRest(from offset: Int, on stream: UnsafeMutablePointer<uv_stream_t>) {
+    private func writeRemainderAsync(from offset: Int, on stream: UnsafeMutablePointer<uv_stream_t>) {
         let request = self.outbound.withUnsafeBytes {
             WriteRequest(self, UnsafeRawBufferPointer(rebasing: $0[offset...]))
         }
@@ -155,16 +155,16 @@ public final class TCPConnection: LoopHandle {
         guard let stream = self.stream, !self.isReading, !self.isClosing, !self.hasInputEnded
         else { return }
         self.isReading = true
-        let status = uv_read_start(stream, lendReadBuffer) { stream, count, buffer in
-            let connection = owner(stream?.pointee.data, TCPConnection.self)
+        let status = uv_read_start(stream, provideReadBuffer) { stream, count, buffer in
+            let connection = handleOwner(from: stream?.pointee.data, as: TCPConnection.self)
             if count == 0 { return }
-            connection?.received(count, buffer?.pointee.base)
+            connection?.handleRead(count: count, buffer: buffer?.pointee.base)
         }
         if status < 0 { self.fail(LoopError(status, while: "read from a connection")) }
     }
 
     /// Reads on, or closes if the peer sends no more; for a server that has no complete request.
-    public func awaitRequest() {
+    public func resumeReadingOrClose() {
         if self.hasInputEnded { self.close() } else { self.resumeReading() }
     }
 
@@ -175,18 +175,18 @@ public final class TCPConnection: LoopHandle {
         uv_read_stop(stream)
     }
 
-    private func received(_ count: Int, _ base: UnsafeMutablePointer<CChar>?) {
+    private func handleRead(count: Int, buffer base: UnsafeMutablePointer<CChar>?) {
         if count > 0 {
             if self.isClosing { return }
             let bytes = UnsafeRawBufferPointer(start: base, count: count)
-            if let cipher = self.cipher { return self.received(bytes, by: cipher) }
+            if let cipher = self.cipher { return self.handleEncryptedInput(bytes, cipher: cipher) }
             self.onRead?(bytes)
         } else if count != Int(UV_EOF.rawValue) {
             self.fail(LoopError(Int32(count), while: "read from a connection"))
         } else if self.wasReset {
             self.fail(LoopError(UV_ECONNRESET.rawValue, while: "read from a connection"))
         } else {
-            self.endInput()
+            self.handleEndOfInput()
         }
     }
 
@@ -205,7 +205,7 @@ public final class TCPConnection: LoopHandle {
     }
 
     /// Handles the end of the peer's stream, which a protocol such as TLS may signal before TCP.
-    public func endInput() {
+    public func handleEndOfInput() {
         guard let onEnd = self.onEnd else { return self.beginClose() }
         self.pauseReading()
         self.hasInputEnded = true
@@ -219,18 +219,18 @@ public final class TCPConnection: LoopHandle {
     /// The connection is aborted as soon as the peer is known to have closed its socket fully.
     @discardableResult
     public func keepHalfOpen() -> PeerState {
-        self.checkPeer(againAfter: Self.peerCheckNanoseconds.lowerBound)
+        self.checkHalfClosedPeer(againAfter: Self.peerCheckNanoseconds.lowerBound)
     }
 
     @discardableResult
-    private func checkPeer(againAfter interval: UInt64) -> PeerState {
+    private func checkHalfClosedPeer(againAfter interval: UInt64) -> PeerState {
         self.peerCheck.take()?.cancel()
         let state = self.peerState
         if state == .closed { self.abort() }
         guard state == .halfClosed else { return state }
         let next = min(2 * interval, Self.peerCheckNanoseconds.upperBound)
         self.peerCheck = LoopTimer.start(self.state, after: interval, every: nil) { [weak self] in
-            self?.checkPeer(againAfter: next)
+            self?.checkHalfClosedPeer(againAfter: next)
         }
         return state
     }
@@ -273,7 +273,7 @@ public final class TCPConnection: LoopHandle {
         let stuck = connections.compactMap { connection -> (TCPConnection, since: UInt64)? in
             guard connection.isOpen, let write = connection.inflight, let stream = connection.stream
             else { return nil }
-            return (connection, write.lastProgress(remaining: uv_stream_get_write_queue_size(stream), now: now))
+            return (connection, write.lastProgressTime(remaining: uv_stream_get_write_queue_size(stream), now: now))
         }
         var bytes = stuck.reduce(0) { $0 + $1.0.pendingBytes }
         for (connection, since) in stuck.sorted(by: { $0.since < $1.since }) {
@@ -287,10 +287,10 @@ public final class TCPConnection: LoopHandle {
 
     private func closeWhenDrained() {
         guard self.isClosing, self.pendingBytes == 0 else { return }
-        if self.isLingering { self.linger() } else { self.beginClose() }
+        if self.isLingering { self.startLingeringClose() } else { self.beginClose() }
     }
 
-    private func linger() {
+    private func startLingeringClose() {
         guard self.lingerTimer == nil, self.isOpen else { return }
         guard let descriptor = self.descriptor, shutdown(descriptor, Int32(SHUT_WR)) == 0 else {
             return self.beginClose()
@@ -336,7 +336,7 @@ private final class WriteRequest {
     var count: Int { self.bytes.count }
 
     /// Returns when the peer was last observed to read.
-    func lastProgress(remaining left: Int, now: UInt64) -> UInt64 {
+    func lastProgressTime(remaining left: Int, now: UInt64) -> UInt64 {
         if left < self.seen.left { self.seen = (left, now) }
         return self.seen.at
     }

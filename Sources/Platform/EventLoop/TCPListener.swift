@@ -16,23 +16,23 @@ public final class TCPListener: LoopHandle {
         self.onAccept = onAccept
         super.init(state, UV_TCP)
         guard let tcp = self.pointer(as: uv_tcp_t.self) else { return }
-        try check(uv_tcp_init(state.loop, tcp), "create a socket")
+        try checkStatus(uv_tcp_init(state.loop, tcp), while: "create a socket")
         self.register()
     }
 
     static func start(
-        _ state: LoopState,
-        _ address: ListenAddress,
+        on state: LoopState,
+        address: ListenAddress,
         port: UInt16,
         isShared: Bool,
-        _ onAccept: @escaping (TCPConnection) -> Void
+        onAccept: @escaping (TCPConnection) -> Void
     ) throws(LoopError) -> TCPListener {
         let listener = try TCPListener(state, onAccept)
         let directory = state.hostDirectory.flatMap { $0.hosts[port] == nil ? nil : $0 }
         listener.handshakes = directory.map(PendingHandshakes.init)
         do {
             if isShared { try listener.enablePortReuse() }
-            try listener.listen(directory?.address ?? address, port)
+            try listener.listen(at: directory?.address ?? address, port: port)
         } catch {
             listener.close()
             throw error
@@ -56,26 +56,26 @@ public final class TCPListener: LoopHandle {
         let isSet = setsockopt(descriptor, SOL_SOCKET, SO_REUSEPORT, &isOn, 4) == 0
         let status = isSet ? uv_tcp_open(tcp, descriptor) : -errno
         if status < 0 { Glibc.close(descriptor) }
-        try check(status, "share a port")
+        try checkStatus(status, while: "share a port")
     }
 
-    private func listen(_ address: ListenAddress, _ port: UInt16) throws(LoopError) {
+    private func listen(at address: ListenAddress, port: UInt16) throws(LoopError) {
         guard let tcp = self.pointer(as: uv_tcp_t.self),
             let stream = self.pointer(as: uv_stream_t.self)
         else { return }
-        var status = withAddress(address, port) { uv_tcp_bind(tcp, $0, 0) }
+        var status = withSocketAddress(address, port: port) { uv_tcp_bind(tcp, $0, 0) }
         if status == 0 {
             // libuv reports a port in use only here.
             status = uv_listen(stream, Self.backlog) { stream, status in
                 guard status == 0 else { return }
-                owner(stream?.pointee.data, TCPListener.self)?.accept()
+                handleOwner(from: stream?.pointee.data, as: TCPListener.self)?.accept()
             }
         }
         if status == UV_EADDRINUSE.rawValue {
             throw LoopError(code: status, description: portInUseMessage(port))
         }
-        try check(status, "listen on \(address.text):\(port)")
-        guard let bound = self.address(by: uv_tcp_getsockname) else {
+        try checkStatus(status, while: "listen on \(address.text):\(port)")
+        guard let bound = self.socketAddress(using: uv_tcp_getsockname) else {
             throw LoopError(-errno, while: "get a socket's port")
         }
         self.port = UInt16(bigEndian: bound.sin_port)
@@ -132,23 +132,23 @@ final class ConnectRequest {
         guard let tcp = self.connection.pointer(as: uv_tcp_t.self) else { return }
         let retained = Unmanaged.passRetained(self)
         self.request.pointee.data = retained.toOpaque()
-        let status = withAddress(self.address, self.port) {
+        let status = withSocketAddress(self.address, port: self.port) {
             uv_tcp_connect(self.request, tcp, $0) { request, status in
                 guard let data = request?.pointee.data else { return }
                 let connect = Unmanaged<ConnectRequest>.fromOpaque(data).takeRetainedValue()
-                connect.finished(status)
+                connect.handleCompletion(status: status)
             }
         }
         if status < 0 {
             // Report asynchronously, so that callers always see the same order of events.
             retained.release()
             _ = LoopTimer.start(self.connection.state, after: 0, every: nil) {
-                self.finished(status)
+                self.handleCompletion(status: status)
             }
         }
     }
 
-    private func finished(_ status: Int32) {
+    private func handleCompletion(status: Int32) {
         self.connection.state.hasRun = true
         if self.connection.state.isShutDown { return }
         var status = status
@@ -180,7 +180,7 @@ extension EventLoop {
         isShared: Bool = false,
         onAccept: @escaping (TCPConnection) -> Void
     ) throws(LoopError) -> TCPListener {
-        try TCPListener.start(self.state, address, port: port, isShared: isShared, onAccept)
+        try TCPListener.start(on: self.state, address: address, port: port, isShared: isShared, onAccept: onAccept)
     }
 
     /// Listens on `::1`; returns nil if this machine lacks that address.
@@ -226,11 +226,11 @@ extension EventLoop {
         do {
             connection = try TCPConnection(self.state)
         } catch {
-            self.timer(afterNanoseconds: 0) { done(.failure(error)) }
+            self.startTimer(afterNanoseconds: 0) { done(.failure(error)) }
             return
         }
         if let directory = self.state.hostDirectory, let host = directory.hosts[port], !ofAnyUser {
-            return HostDial(connection, to: host, port: port, done).start(by: directory)
+            return HostConnectAttempt(connection, to: host, port: port, done).start(using: directory)
         }
         let wantsOwnUser = DialPolicy.isRestrictedToOwnUser && !ofAnyUser
         ConnectRequest(connection, address, port, wantsOwnUser: wantsOwnUser, done).submit()
@@ -241,7 +241,7 @@ extension TCPConnection {
     public var isFromLoopback: Bool { self.peer?.isLoopback ?? false }
 
     /// The address of the other end; nil once it has gone.
-    public var peer: ListenAddress? { self.address(by: uv_tcp_getpeername).map(ListenAddress.init) }
+    public var peer: ListenAddress? { self.socketAddress(using: uv_tcp_getpeername).map(ListenAddress.init) }
 
     fileprivate func disableNagle() {
         if let tcp = self.pointer(as: uv_tcp_t.self) { uv_tcp_nodelay(tcp, 1) }
@@ -250,8 +250,8 @@ extension TCPConnection {
 
 extension LoopHandle {
     /// Returns a socket address; valid only for TCP handles.
-    func address(
-        by getName: (
+    func socketAddress(
+        using getName: (
             UnsafePointer<uv_tcp_t>?, UnsafeMutablePointer<sockaddr>?, UnsafeMutablePointer<Int32>?
         ) -> Int32
     ) -> sockaddr_in? {

@@ -30,21 +30,21 @@ public struct TerminalModes: Sendable {
         return modes
     }
 
-    public func enter(_ descriptor: Int32) {
+    public func enableCbreak(on descriptor: Int32) {
         var modes = self.cbreak
         tcsetattr(descriptor, TCSAFLUSH, &modes)
     }
 
-    public func leave(_ descriptor: Int32) {
+    public func restore(on descriptor: Int32) {
         var modes = self.former
         tcsetattr(descriptor, TCSAFLUSH, &modes)
     }
 
     /// Restores the modes unless another process has changed them, as a shell does after the view
     /// exits.
-    public func leaveIfEntered(_ descriptor: Int32) {
+    public func restoreIfUnchanged(on descriptor: Int32) {
         guard let now = TerminalModes(of: descriptor) else { return }
-        if now.text == TerminalModes(former: self.cbreak).text { self.leave(descriptor) }
+        if now.text == TerminalModes(former: self.cbreak).text { self.restore(on: descriptor) }
     }
 
     // MARK: Command-line encoding

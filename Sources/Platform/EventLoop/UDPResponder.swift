@@ -4,11 +4,11 @@ import Glibc
 /// A local UDP port that sends at most one response per datagram.
 public final class UDPResponder: LoopHandle {
     /// Returns the response to a datagram from an address, if any.
-    public typealias Respond = ([UInt8], ListenAddress) -> [UInt8]?
+    public typealias DatagramHandler = ([UInt8], ListenAddress) -> [UInt8]?
 
-    private var respond: Respond?
+    private var respond: DatagramHandler?
 
-    fileprivate init(_ state: LoopState, _ respond: @escaping Respond) {
+    fileprivate init(_ state: LoopState, _ respond: @escaping DatagramHandler) {
         self.respond = respond
         super.init(state, UV_UDP)
     }
@@ -22,17 +22,17 @@ public final class UDPResponder: LoopHandle {
 
     fileprivate func listen(port: UInt16) throws(LoopError) {
         guard let udp = self.pointer(as: uv_udp_t.self) else { return }
-        try check(uv_udp_init(self.state.loop, udp), "create a socket")
+        try checkStatus(uv_udp_init(self.state.loop, udp), while: "create a socket")
         self.register()
-        let status = withAddress(.loopback, port) { uv_udp_bind(udp, $0, 0) }
-        try check(status, "listen on 127.0.0.1:\(port) for UDP")
-        uv_udp_recv_start(udp, lendReadBuffer) { udp, count, _, sender, _ in
+        let status = withSocketAddress(.loopback, port: port) { uv_udp_bind(udp, $0, 0) }
+        try checkStatus(status, while: "listen on 127.0.0.1:\(port) for UDP")
+        uv_udp_recv_start(udp, provideReadBuffer) { udp, count, _, sender, _ in
             guard count > 0, let sender else { return }
-            owner(udp?.pointee.data, UDPResponder.self)?.received(count, from: sender)
+            handleOwner(from: udp?.pointee.data, as: UDPResponder.self)?.handleDatagram(count, from: sender)
         }
     }
 
-    private func received(_ count: Int, from sender: UnsafePointer<sockaddr>) {
+    private func handleDatagram(_ count: Int, from sender: UnsafePointer<sockaddr>) {
         let datagram = Array(UnsafeRawBufferPointer(start: self.state.readBuffer, count: count))
         let address = ListenAddress(UnsafeRawPointer(sender).loadUnaligned(as: sockaddr_in.self))
         guard var reply = self.respond?(datagram, address),
@@ -49,7 +49,7 @@ public final class UDPResponder: LoopHandle {
 
 extension EventLoop {
     /// Serves datagrams on 127.0.0.1.
-    public func respond(port: UInt16, _ respond: @escaping UDPResponder.Respond)
+    public func serveUDP(port: UInt16, _ respond: @escaping UDPResponder.DatagramHandler)
         throws(LoopError) -> UDPResponder
     {
         let responder = UDPResponder(self.state, respond)

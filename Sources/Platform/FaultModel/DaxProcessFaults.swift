@@ -9,7 +9,7 @@ public struct DaxProcessFaults: Sendable {
         public var nodes: Set<String>?
         public var effect: ProcessEffect
 
-        public func covers(_ node: DaxPlan.Node) -> Bool {
+        public func affects(_ node: DaxClusterLayout.Node) -> Bool {
             self.region == node.region && self.nodes?.contains(node.name) ?? true
         }
     }
@@ -29,16 +29,16 @@ public struct DaxProcessFaults: Sendable {
 
     public mutating func remove(fault: Int) { self.all.removeAll { $0.fault == fault } }
 
-    public mutating func keep(regions: [String]) {
-        self.all.removeAll { !regions.contains($0.region) }
+    public mutating func removeFaults(outsideRegions: [String]) {
+        self.all.removeAll { !outsideRegions.contains($0.region) }
     }
 
-    public func entries(on node: DaxPlan.Node) -> [Entry] {
-        self.all.filter { $0.covers(node) }
+    public func entries(on node: DaxClusterLayout.Node) -> [Entry] {
+        self.all.filter { $0.affects(node) }
     }
 
     /// Returns a node's desired state, or nil if it should run; a kill overrides a freeze.
-    public func effect(on node: DaxPlan.Node) -> ProcessEffect? {
+    public func effect(on node: DaxClusterLayout.Node) -> ProcessEffect? {
         let effects = self.entries(on: node).map(\.effect)
         return [.killed, .stopped].first(where: effects.contains)
     }

@@ -22,7 +22,7 @@ public struct DiskEffect: Equatable, Sendable {
     /// The description in titles and measurements: `full`, `slow +100ms`.
     public var text: String {
         if self.rejectsWrites { return self.isFailing ? "failing" : "full" }
-        return self.latency == 0 ? "healthy" : "slow +" + Quantity.text(nanoseconds: self.latency)
+        return self.latency == 0 ? "healthy" : "slow +" + Quantity.format(nanoseconds: self.latency)
     }
 }
 
@@ -33,7 +33,7 @@ extension DiskEffect {
             throw FaultError("the fault requires a shape", hint: "Specify --shape, one of \(list).")
         }
         guard Self.shapes.contains(shape) else {
-            let near = Suggestion.nearest(to: shape, among: Self.shapes)
+            let near = SpellingSuggestion.nearest(to: shape, among: Self.shapes)
             throw FaultError(
                 "unknown shape \(Escape.terminal(shape))",
                 hint: (near.map { "Did you mean \($0)? " } ?? "") + "Valid shapes: \(list)."

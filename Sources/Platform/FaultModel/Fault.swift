@@ -19,7 +19,7 @@ public struct Fault: Sendable {
     public private(set) var process: ProcessEffect?
     public private(set) var nodes: [Int] = []
     /// The DAX nodes that the fault names, all of one cluster.
-    public private(set) var daxNodes: [DaxPlan.Node] = []
+    public private(set) var daxNodes: [DaxClusterLayout.Node] = []
     /// The region whose DAX nodes are all affected, including those that are created later.
     public private(set) var daxRegion: String?
     /// Whether the disks of ``nodes`` are erased, and whether that may lose data.
@@ -37,7 +37,7 @@ public struct Fault: Sendable {
     public private(set) var endpoint: (region: Int, effect: EndpointEffect)?
     /// The effect on selected requests or trigger batches.
     public private(set) var rule: RequestRule?
-    public private(set) var localPause: LocalPause?
+    public private(set) var localPause: IndexOrStreamPause?
     /// The regions in which ``rule`` or ``localPause`` applies.
     public private(set) var regions: Set<Int> = []
     public private(set) var disk: DiskEffect?
@@ -47,49 +47,49 @@ public struct Fault: Sendable {
     public var hasDuration: Bool { self.spec.kind != .restart }
     public var stopsProcesses: Bool { self.process != nil }
 
-    public init(_ spec: FaultSpec, _ targets: FaultTargets) throws(FaultError) {
+    public init(_ spec: FaultSpec, _ targets: FaultTargetResolver) throws(FaultError) {
         (self.spec, self.title) = (spec, spec.kind.rawValue)
         let targets = try targets.resolvingLeader(of: spec)
         switch spec {
         case .kill(let options), .restart(let options):
-            try self.stopProcesses(options.target, .killed, targets)
-            try self.wipe(options)
-        case .freeze(let options): try self.stopProcesses(options.target, .stopped, targets)
+            try self.stopProcesses(of: options.target, effect: .killed, targets: targets)
+            try self.applyWipeOptions(options)
+        case .freeze(let options): try self.stopProcesses(of: options.target, effect: .stopped, targets: targets)
         case .partition(let options):
-            try self.changeLinks(options.a, options.b, oneWay: options.oneWay, to: .cut, targets)
-        case .slow(let options): try self.slowLinks(options, targets)
-        case .clock(let options): try self.skewClocks(options, targets)
+            try self.changeLinks(between: options.a, and: options.b, oneWay: options.oneWay, to: .cut, targets: targets)
+        case .slow(let options): try self.slowLinks(options, targets: targets)
+        case .clock(let options): try self.skewClocks(options, targets: targets)
         case .pauseReplication(let options):
-            try self.pause(options.a, options.b, oneWay: options.oneWay, targets)
-            self.title += " \(options.a) \(Self.arrow(options.oneWay)) \(options.b ?? "all others")"
-            self.restrict(to: options.tables)
+            try self.pauseReplication(from: options.a, to: options.b, oneWay: options.oneWay, targets: targets)
+            self.title += " \(options.a) \(Self.directionArrow(oneWay: options.oneWay)) \(options.b ?? "all others")"
+            self.restrict(toTables: options.tables)
             try self.restrict(toKey: options.key)
         case .denyReplication(let options):
             // The region's catalog removes a replica that stays denied for too long.
-            self.denied = try targets.region(options.region)
-            try self.pause(options.region, nil, oneWay: false, targets)
+            self.denied = try targets.resolveRegion(options.region)
+            try self.pauseReplication(from: options.region, to: nil, oneWay: false, targets: targets)
             self.title += " \(options.region)"
-            self.restrict(to: options.tables)
-        case .endpoint(let options): try self.failEndpoint(options, targets)
-        case .regionDown(let options): try self.failRegion(options, targets)
+            self.restrict(toTables: options.tables)
+        case .endpoint(let options): try self.failEndpoint(options, targets: targets)
+        case .regionDown(let options): try self.failRegion(options, targets: targets)
         case .request(let options):
             let rule = try RequestRule(options)
-            let selection = options.selector.text(of: rule.isForTriggers ? "batches" : "requests")
+            let selection = options.selector.describeSelection(of: rule.isForTriggers ? "batches" : "requests")
             self.rule = rule
             self.title += " \(rule.effectText) for \(selection)"
-            try self.restrict(toRegion: options.selector.region, targets)
+            try self.restrict(toRegion: options.selector.region, targets: targets)
         case .pauseIndex(let options):
-            try self.pause(.index(options.index, of: options.table), in: options.region, targets)
+            try self.pauseIndexOrStream(.index(options.index, of: options.table), in: options.region, targets: targets)
         case .pauseStream(let options):
-            try self.pause(.stream(of: options.table), in: options.region, targets)
+            try self.pauseIndexOrStream(.stream(of: options.table), in: options.region, targets: targets)
         case .disk(let options):
             let effect = try DiskEffect(options)
-            (self.disk, self.diskNodes) = (effect, try targets.nodes(options.target))
-            self.title += " \(targets.label(options.target)) \(effect.text)"
+            (self.disk, self.diskNodes) = (effect, try targets.resolveNodes(options.target))
+            self.title += " \(targets.displayName(of: options.target)) \(effect.text)"
         case .emptyDNS(let options):
             var effect = EndpointEffect.none
             effect.hasEmptyRecord = true
-            self.endpoint = (try targets.region(options.region), effect)
+            self.endpoint = (try targets.resolveRegion(options.region), effect)
             self.title += " \(options.region)"
             guard targets.topology.routing != nil else {
                 let error = APIError.noGlobalEndpoint
@@ -136,16 +136,16 @@ public struct Fault: Sendable {
 
     // MARK: Processes
 
-    private mutating func stopProcesses(_ target: String, _ effect: ProcessEffect, _ targets: FaultTargets)
+    private mutating func stopProcesses(of target: String, effect: ProcessEffect, targets: FaultTargetResolver)
         throws(FaultError)
     {
         self.process = effect
-        self.daxNodes = targets.daxNodes(target) ?? []
-        if self.daxNodes.isEmpty { self.nodes = try targets.nodes(target) }
-        self.title += " \(targets.label(target))"
+        self.daxNodes = targets.resolveDaxNodes(target) ?? []
+        if self.daxNodes.isEmpty { self.nodes = try targets.resolveNodes(target) }
+        self.title += " \(targets.displayName(of: target))"
     }
 
-    private mutating func wipe(_ options: FaultSpec.Kill) throws(FaultError) {
+    private mutating func applyWipeOptions(_ options: FaultSpec.Kill) throws(FaultError) {
         guard !options.wipe || self.daxNodes.isEmpty else {
             throw FaultError(
                 "\(options.target) has no disk to wipe",
@@ -164,26 +164,26 @@ public struct Fault: Sendable {
 
     // MARK: Links and clocks
 
-    private static func arrow(_ oneWay: Bool) -> String { oneWay ? "→" : "⇄" }
+    private static func directionArrow(oneWay: Bool) -> String { oneWay ? "→" : "⇄" }
 
     /// Changes the links from side `a` to side `b` and, unless `oneWay`, back.
     private mutating func changeLinks(
-        _ a: String,
-        _ b: String,
+        between a: String,
+        and b: String,
         oneWay: Bool,
         to effect: LinkSettings,
-        _ targets: FaultTargets
+        targets: FaultTargetResolver
     ) throws(FaultError) {
-        let sides = try targets.sides(a, b)
-        self.setLinks(between: sides.a, sides.b, oneWay: oneWay, effect)
-        self.title += " \(targets.label(a)) \(Self.arrow(oneWay)) \(targets.label(b))"
+        let sides = try targets.resolvePartitionSides(a, b)
+        self.setLinks(between: sides.a, and: sides.b, oneWay: oneWay, to: effect)
+        self.title += " \(targets.displayName(of: a)) \(Self.directionArrow(oneWay: oneWay)) \(targets.displayName(of: b))"
     }
 
     private mutating func setLinks(
         between sources: [Int],
-        _ targets: [Int],
+        and targets: [Int],
         oneWay: Bool = false,
-        _ effect: LinkSettings
+        to effect: LinkSettings
     ) {
         for source in sources {
             for target in targets {
@@ -193,7 +193,7 @@ public struct Fault: Sendable {
         }
     }
 
-    private mutating func slowLinks(_ options: FaultSpec.Slow, _ targets: FaultTargets)
+    private mutating func slowLinks(_ options: FaultSpec.Slow, targets: FaultTargetResolver)
         throws(FaultError)
     {
         let (latency, jitter) = (options.latencyUs, options.jitterUs)
@@ -220,19 +220,19 @@ public struct Fault: Sendable {
                 hint: "Specify --latency, --jitter, --loss or --bandwidth."
             )
         }
-        try self.changeLinks(options.a, options.b, oneWay: options.oneWay, to: effect, targets)
+        try self.changeLinks(between: options.a, and: options.b, oneWay: options.oneWay, to: effect, targets: targets)
         var parts: [String] = []
-        if latency > 0 { parts.append("+" + Quantity.text(nanoseconds: effect.latency)) }
-        if jitter > 0 { parts.append("jitter " + Quantity.text(nanoseconds: effect.jitter)) }
-        if loss > 0 { parts.append("loss " + Quantity.text(partsPerMillion: UInt32(loss))) }
-        if let bandwidth = effect.bandwidth { parts.append(Quantity.text(bandwidth: bandwidth)) }
+        if latency > 0 { parts.append("+" + Quantity.format(nanoseconds: effect.latency)) }
+        if jitter > 0 { parts.append("jitter " + Quantity.format(nanoseconds: effect.jitter)) }
+        if loss > 0 { parts.append("loss " + Quantity.format(partsPerMillion: UInt32(loss))) }
+        if let bandwidth = effect.bandwidth { parts.append(Quantity.format(bandwidth: bandwidth)) }
         self.title += " " + parts.joined(separator: ", ")
     }
 
-    private mutating func skewClocks(_ options: FaultSpec.Clock, _ targets: FaultTargets)
+    private mutating func skewClocks(_ options: FaultSpec.Clock, targets: FaultTargetResolver)
         throws(FaultError)
     {
-        let nodes = try targets.nodes(options.target)
+        let nodes = try targets.resolveNodes(options.target)
         let (offset, drift) = (options.offsetNs, options.driftPpm)
         guard offset.magnitude <= TopologyLimits.clockOffsetMax else {
             throw FaultError("the clock offset must be at most one week")
@@ -249,39 +249,39 @@ public struct Fault: Sendable {
         let effect = ClockSettings(offsetNanoseconds: offset, driftPPM: Int32(drift))
         for node in nodes { self.clocks[node] = effect }
         var parts: [String] = []
-        if offset != 0 { parts.append(Quantity.text(signedNanoseconds: offset)) }
+        if offset != 0 { parts.append(Quantity.format(signedNanoseconds: offset)) }
         if drift != 0 { parts.append("\(drift)ppm") }
-        self.title += " \(targets.label(options.target)) \(parts.joined(separator: ", "))"
+        self.title += " \(targets.displayName(of: options.target)) \(parts.joined(separator: ", "))"
     }
 
     // MARK: Replication
 
     /// Pauses replication from region `a` to region `b`, or to all others.
-    private mutating func pause(_ a: String, _ b: String?, oneWay: Bool, _ targets: FaultTargets)
+    private mutating func pauseReplication(from a: String, to b: String?, oneWay: Bool, targets: FaultTargetResolver)
         throws(FaultError)
     {
-        let source = try targets.region(a)
+        let source = try targets.resolveRegion(a)
         var others = targets.topology.presentRanks.filter { $0 != source }
-        if let b { others = [try targets.region(b)] }
+        if let b { others = [try targets.resolveRegion(b)] }
         guard !others.contains(source), !others.isEmpty else {
             throw FaultError(
                 "replication needs two regions",
                 hint: "Specify two different regions."
             )
         }
-        self.pause(between: source, others, oneWay: oneWay)
+        self.pauseReplication(between: source, and: others, oneWay: oneWay)
     }
 
-    private mutating func pause(between source: Int, _ others: [Int], oneWay: Bool = false) {
+    private mutating func pauseReplication(between source: Int, and others: [Int], oneWay: Bool = false) {
         for other in others {
             self.paused.insert(RegionPair(from: source, to: other))
             if !oneWay { self.paused.insert(RegionPair(from: other, to: source)) }
         }
     }
 
-    private mutating func restrict(to tables: [String]) {
+    private mutating func restrict(toTables tables: [String]) {
         self.tables = tables
-        if !tables.isEmpty { self.title += " of \(NameList.text(tables, max: 4))" }
+        if !tables.isEmpty { self.title += " of \(NameList.format(tables, max: 4))" }
     }
 
     private mutating func restrict(toKey pattern: String?) throws(FaultError) {
@@ -292,31 +292,31 @@ public struct Fault: Sendable {
     }
 
     /// Sets ``regions`` to one region, or to all if `name` is nil.
-    private mutating func restrict(toRegion name: String?, _ targets: FaultTargets)
+    private mutating func restrict(toRegion name: String?, targets: FaultTargetResolver)
         throws(FaultError)
     {
         guard let name else { return self.regions = Set(targets.topology.presentRanks) }
-        self.regions = [try targets.region(name)]
+        self.regions = [try targets.resolveRegion(name)]
         self.title += " in \(name)"
     }
 
-    private mutating func pause(_ pause: LocalPause, in region: String?, _ targets: FaultTargets)
+    private mutating func pauseIndexOrStream(_ pause: IndexOrStreamPause, in region: String?, targets: FaultTargetResolver)
         throws(FaultError)
     {
         self.localPause = pause
         self.title += " \(Escape.terminal(pause.table))"
         if case .index(let index?, _) = pause { self.title += " \(Escape.terminal(index))" }
-        try self.restrict(toRegion: region, targets)
+        try self.restrict(toRegion: region, targets: targets)
     }
 
     // MARK: Outages
 
-    private mutating func failEndpoint(_ options: FaultSpec.Endpoint, _ targets: FaultTargets)
+    private mutating func failEndpoint(_ options: FaultSpec.Endpoint, targets: FaultTargetResolver)
         throws(FaultError)
     {
-        let region = try targets.region(options.region)
+        let region = try targets.resolveRegion(options.region)
         self.title += " \(options.region) "
-        let shapeless = try Self.outagesWithoutShape(options)
+        let shapeless = try Self.parseLegacyOutages(options)
         guard shapeless.isEmpty else {
             guard options.inFlight == nil else {
                 throw FaultError("--in-flight requires --shape silent")
@@ -345,11 +345,11 @@ public struct Fault: Sendable {
         let name = targets.topology.regions[region].name
         self.rule = try RequestRule(outage, for: selector, in: name)
         self.regions = [region]
-        self.title += " for \(selector.text())"
+        self.title += " for \(selector.describeSelection())"
     }
 
     /// Reads the deprecated request form, which has no shape and may combine several effects.
-    private static func outagesWithoutShape(_ options: FaultSpec.Endpoint) throws(FaultError)
+    private static func parseLegacyOutages(_ options: FaultSpec.Endpoint) throws(FaultError)
         -> [Outage]
     {
         guard options.shape == nil else { return [] }
@@ -365,17 +365,17 @@ public struct Fault: Sendable {
         return outages
     }
 
-    private mutating func failRegion(_ options: FaultSpec.Endpoint, _ targets: FaultTargets)
+    private mutating func failRegion(_ options: FaultSpec.Endpoint, targets: FaultTargetResolver)
         throws(FaultError)
     {
-        let (region, topology) = (try targets.region(options.region), targets.topology)
+        let (region, topology) = (try targets.resolveRegion(options.region), targets.topology)
         guard options.selector == nil else {
             throw FaultError(
                 "region-down cannot be limited to operations, a table or a share of requests",
                 hint: "Use the endpoint fault with the shape errors."
             )
         }
-        let nodes = try targets.nodes(options.region)
+        let nodes = try targets.resolveNodes(options.region)
         let others = topology.presentNodes.map { Int($0.id.index) }.filter { !nodes.contains($0) }
         let outage = try Outage(
             options,
@@ -389,10 +389,10 @@ public struct Fault: Sendable {
         case .dead, .silent:
             self.process = outage.shape == .dead ? .killed : .stopped
             (self.nodes, self.daxRegion) = (nodes, topology.regions[region].name)
-        case .cut: self.setLinks(between: nodes, others, .cut)
-        case .slow: self.setLinks(between: nodes, others, LinkSettings(latency: outage.latency))
+        case .cut: self.setLinks(between: nodes, and: others, to: .cut)
+        case .slow: self.setLinks(between: nodes, and: others, to: LinkSettings(latency: outage.latency))
         // The region refuses other regions' connections, as it does those of clients.
-        case .reject: self.pause(between: region, topology.presentRanks.filter { $0 != region })
+        case .reject: self.pauseReplication(between: region, and: topology.presentRanks.filter { $0 != region })
         case .errors: break
         }
     }

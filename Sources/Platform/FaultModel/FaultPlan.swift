@@ -41,7 +41,7 @@ public struct EndpointEffect: Hashable, Sendable {
 }
 
 /// A pause of the changes that flow from a table to its indexes or its stream, within a region.
-public enum LocalPause: Hashable, Sendable {
+public enum IndexOrStreamPause: Hashable, Sendable {
     /// A nil name means all global indexes of the table.
     case index(String?, of: String)
     case stream(of: String)
@@ -61,7 +61,7 @@ public typealias RegionPair = DirectedLink
 /// Each value is recomputed from the list of faults. Healing one of several overlapping faults, in
 /// any order, is therefore the same as never having injected it.
 public struct FaultPlan: Sendable {
-    public var links: LinkPlan
+    public var links: LinkFaultPlan
     public var dax = DaxProcessFaults()
     private let baseClocks: [ClockSettings]
     private var clocks: [(fault: Int, nodes: [Int: ClockSettings])] = []
@@ -69,13 +69,13 @@ public struct FaultPlan: Sendable {
     private var replication: [(fault: Int, pairs: Set<RegionPair>, tables: [String])] = []
     private var keyPauses: [(fault: Int, pairs: Set<RegionPair>, tables: [String], key: String)] =
         []
-    private var localPauses: [(fault: Int, regions: Set<Int>, pause: LocalPause)] = []
+    private var localPauses: [(fault: Int, regions: Set<Int>, pause: IndexOrStreamPause)] = []
     private var rules: [(fault: Int, regions: Set<Int>, rule: RequestRule)] = []
     private var disks: [(fault: Int, nodes: [Int], effect: DiskEffect)] = []
     private var denials: [(fault: Int, region: Int, tables: [String])] = []
     private var endpoints: [(fault: Int, region: Int, effect: EndpointEffect)] = []
 
-    public init(links: LinkPlan, clocks: [ClockSettings]) {
+    public init(links: LinkFaultPlan, clocks: [ClockSettings]) {
         self.links = links
         self.baseClocks = clocks
     }
@@ -85,7 +85,7 @@ public struct FaultPlan: Sendable {
         let base = topology.nodes.map { source in
             topology.nodes.map { topology.linkSettings(from: source.id, to: $0.id) }
         }
-        self.init(links: LinkPlan(base: base), clocks: topology.nodes.map(\.clock))
+        self.init(links: LinkFaultPlan(base: base), clocks: topology.nodes.map(\.clock))
     }
 
     /// Carries the process and endpoint faults over to a new topology; the caller must enter all
@@ -93,7 +93,7 @@ public struct FaultPlan: Sendable {
     public func rebased(on topology: Topology) -> FaultPlan {
         var plan = FaultPlan(topology)
         plan.dax = self.dax
-        plan.dax.keep(regions: topology.presentRegions.map(\.name))
+        plan.dax.removeFaults(outsideRegions: topology.presentRegions.map(\.name))
         plan.endpoints = self.endpoints.filter { !topology.regions[$0.region].isGone }
         plan.processes = self.processes.compactMap { fault, nodes, effect in
             let present = nodes.filter { !topology.nodes[$0].isGone }
@@ -123,7 +123,7 @@ public struct FaultPlan: Sendable {
         self.keyPauses.append((fault, pairs, tables, key))
     }
 
-    mutating func add(fault: Int, _ pause: LocalPause, in regions: Set<Int>) {
+    mutating func add(fault: Int, _ pause: IndexOrStreamPause, in regions: Set<Int>) {
         self.localPauses.append((fault, regions, pause))
     }
 
@@ -177,13 +177,13 @@ public struct FaultPlan: Sendable {
     }
 
     /// Returns the faults that keep a node's process dead or frozen.
-    public func faults(keeping node: Int, _ effect: ProcessEffect) -> [Int] {
+    public func processFaults(on node: Int, effect: ProcessEffect) -> [Int] {
         self.processes.filter { $0.effect == effect && $0.nodes.contains(node) }.map(\.fault)
     }
 
     /// Returns a node's desired state, or nil if it should run; a kill overrides a freeze.
-    public func process(of node: Int) -> ProcessEffect? {
-        [.killed, .stopped].first { !self.faults(keeping: node, $0).isEmpty }
+    public func processEffect(of node: Int) -> ProcessEffect? {
+        [.killed, .stopped].first { !self.processFaults(on: node, effect: $0).isEmpty }
     }
 
     public func baseClock(of node: Int) -> ClockSettings { self.baseClocks[node] }
@@ -200,7 +200,7 @@ public struct FaultPlan: Sendable {
     }
 
     /// Returns the ranks of the regions to which all of a region's replication is paused.
-    public func pausedTargets(of region: Int) -> [Int] {
+    public func pausedDestinations(of region: Int) -> [Int] {
         var targets: Set<Int> = []
         for pause in self.replication where pause.tables.isEmpty {
             for pair in pause.pairs where pair.source == region { targets.insert(pair.target) }
@@ -232,7 +232,7 @@ public struct FaultPlan: Sendable {
         return keys
     }
 
-    public func localPauses(in region: Int) -> [LocalPause] {
+    public func indexAndStreamPauses(in region: Int) -> [IndexOrStreamPause] {
         self.localPauses.filter { $0.regions.contains(region) }.map(\.pause)
     }
 
@@ -245,7 +245,7 @@ public struct FaultPlan: Sendable {
     }
 
     /// Combines the faults of a node's disk: delays add, and any failure applies.
-    public func disk(of node: Int) -> DiskEffect {
+    public func diskEffect(of node: Int) -> DiskEffect {
         var sum = DiskEffect.none
         for disk in self.disks where disk.nodes.contains(node) {
             sum.latency = min(sum.latency + disk.effect.latency, DiskEffect.latencyMax)
@@ -265,7 +265,7 @@ public struct FaultPlan: Sendable {
     ///
     /// One refusal or silence is enough, `drop` overrides `deliver`, delays add, and the latest
     /// error applies.
-    public func endpoint(of region: Int) -> EndpointEffect {
+    public func endpointEffect(of region: Int) -> EndpointEffect {
         var sum = EndpointEffect.none
         for endpoint in self.endpoints where endpoint.region == region {
             sum.rejects = sum.rejects || endpoint.effect.rejects

@@ -36,8 +36,8 @@ public struct FaultSchedule: Equatable, Sendable {
             throw FaultError("--count requires --every", hint: "For example: --every 5s --count 3")
         }
         let time = timing.isUnscaled ? .real : topology.tables.time
-        self.duration = fault.hasDuration ? time.span(written: .milliseconds(duration)) : 0
-        self.period = time.span(written: .milliseconds(period))
+        self.duration = fault.hasDuration ? time.scaledDuration(ofUserValue: .milliseconds(duration)) : 0
+        self.period = time.scaledDuration(ofUserValue: .milliseconds(period))
         self.count = period == 0 ? 1 : count == 0 ? nil : Int(count)
         self.isEndless = self.count == nil || fault.hasDuration && self.duration == 0
         if period > 0 { try self.checkRepetition(of: fault) }
@@ -64,19 +64,19 @@ public struct FaultSchedule: Equatable, Sendable {
     public var repeats: Bool { self.period > 0 }
 
     /// The time from the first start to the start of an occurrence, which are numbered from 1.
-    public func start(of occurrence: Int) -> Nanoseconds { UInt64(occurrence - 1) * self.period }
+    public func startOffset(ofOccurrence occurrence: Int) -> Nanoseconds { UInt64(occurrence - 1) * self.period }
 
     /// The time from the first start to the last end; nil if only a heal ends the fault.
     public var span: Nanoseconds? {
         guard !self.isEndless, let count = self.count else { return nil }
-        return self.start(of: count) + self.duration
+        return self.startOffset(ofOccurrence: count) + self.duration
     }
 
     /// The occurrence to run after `previous`, or nil if none is left.
     ///
     /// A supervisor that was suspended skips the occurrences that are already over, and does not
     /// run them back to back. `elapsed` counts from the first start.
-    public func occurrence(after previous: Int, elapsed: Nanoseconds) -> Int? {
+    public func nextOccurrence(after previous: Int, elapsed: Nanoseconds) -> Int? {
         guard self.repeats else { return nil }
         let window = self.duration > 0 ? self.duration : self.period / 2
         let over = elapsed < window ? 0 : Int((elapsed - window) / self.period) + 1

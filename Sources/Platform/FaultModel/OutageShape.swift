@@ -54,7 +54,7 @@ public struct Outage: Equatable, Sendable {
         among known: [OutageShape],
         default: OutageShape? = nil
     ) throws(FaultError) {
-        func mismatch(_ option: String, _ shape: OutageShape) -> FaultError {
+        func invalidOptionError(_ option: String, _ shape: OutageShape) -> FaultError {
             let command = "atoll fault \(kind.rawValue) \(options.region)"
             return FaultError(
                 "\(option) requires --shape \(shape.rawValue)",
@@ -69,7 +69,7 @@ public struct Outage: Equatable, Sendable {
             )
         }
         guard let shape = OutageShape(rawValue: word) else {
-            let near = Suggestion.nearest(to: word, among: known.map(\.rawValue))
+            let near = SpellingSuggestion.nearest(to: word, among: known.map(\.rawValue))
             throw FaultError(
                 "unknown shape \(word)",
                 hint: (near.map { "Did you mean \($0)? " } ?? "") + "Valid shapes: \(words)."
@@ -84,15 +84,15 @@ public struct Outage: Equatable, Sendable {
         self.shape = shape
         let error = options.error?.string ?? options.error?.numberText
         guard error == nil || shape == .errors else {
-            throw mismatch("--error \(error ?? "")", .errors)
+            throw invalidOptionError("--error \(error ?? "")", .errors)
         }
         let latency = options.latencyUs
         guard latency <= TopologyLimits.latencyMax / 1_000 else {
             throw FaultError("the delay must be at most one minute")
         }
         guard latency == 0 || shape == .slow else {
-            let text = Quantity.text(nanoseconds: latency * 1_000)
-            throw mismatch("--latency \(text)", .slow)
+            let text = Quantity.format(nanoseconds: latency * 1_000)
+            throw invalidOptionError("--latency \(text)", .slow)
         }
         if shape == .errors { self.error = error ?? Self.errorDefault }
         if shape == .slow { self.latency = latency == 0 ? Self.latencyDefault : latency * 1_000 }
@@ -102,7 +102,7 @@ public struct Outage: Equatable, Sendable {
         }
         guard shape.isSilent else {
             let option = "--in-flight \(inFlight.rawValue)"
-            var error = mismatch(option, .silent)
+            var error = invalidOptionError(option, .silent)
             if known.contains(.cut) { error.message += " or cut" }
             throw error
         }
@@ -125,7 +125,7 @@ public struct Outage: Equatable, Sendable {
         case .dead, .cut, .reject, .silent:
             self.shape.rawValue + (self.inFlight == .deliver ? ", writes held" : "")
         case .errors: "errors \(self.error ?? "")"
-        case .slow: "slow +" + Quantity.text(nanoseconds: self.latency)
+        case .slow: "slow +" + Quantity.format(nanoseconds: self.latency)
         }
     }
 }

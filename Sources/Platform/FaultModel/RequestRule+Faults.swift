@@ -9,7 +9,7 @@ extension RequestRule {
     init(_ options: FaultSpec.Request) throws(FaultError) {
         guard RequestEffect(rawValue: options.effect) != nil else {
             let known = RequestEffect.allCases.map(\.rawValue)
-            let near = Suggestion.nearest(to: options.effect, among: known)
+            let near = SpellingSuggestion.nearest(to: options.effect, among: known)
             throw FaultError(
                 "unknown effect \(Escape.terminal(options.effect))",
                 hint: (near.map { "Did you mean \($0)? " } ?? "")
@@ -43,8 +43,8 @@ extension RequestRule {
             throw FaultError("--seed requires --share", hint: "For example: --share 10% --seed 7")
         }
         if let key = selector.key { try KeyPattern.validate(key) }
-        do throws(EffectRule.Rejection) {
-            _ = try EffectRule(
+        do throws(RequestFaultRule.ValidationError) {
+            _ = try RequestFaultRule(
                 effect: self.effect,
                 operations: selector.operations,
                 index: selector.index,
@@ -71,7 +71,7 @@ extension RequestRule {
 
     /// The effect and its parameters in a fault's title: `lost-response reset`, `delay +2s`.
     var effectText: String {
-        let latency = self.latencyUs.map { "+" + Quantity.text(nanoseconds: $0 * 1_000) }
+        let latency = self.latencyUs.map { "+" + Quantity.format(nanoseconds: $0 * 1_000) }
         return [self.effect, self.error.map { Escape.terminal($0) }, latency].compactMap { $0 }
             .joined(separator: " ")
     }
@@ -91,13 +91,13 @@ extension RequestSelector {
     }
 
     /// The selection without its region: `30% of PutItem on orders with pk=a* (seed 7)`.
-    func text(of noun: String = "requests") -> String {
+    func describeSelection(of noun: String = "requests") -> String {
         var text = ""
         if self.isRandom, let share = self.sharePpm {
-            text += Quantity.text(partsPerMillion: UInt32(share)) + " of "
+            text += Quantity.format(partsPerMillion: UInt32(share)) + " of "
         }
         let operations = (self.operations ?? []).map { Escape.terminal($0) }
-        text += operations.isEmpty ? noun : NameList.text(operations, max: 3)
+        text += operations.isEmpty ? noun : NameList.format(operations, max: 3)
         if let table = self.table { text += " on \(Escape.terminal(table))" }
         if let index = self.index { text += " using \(Escape.terminal(index))" }
         if let key = self.key { text += " with \(Escape.terminal(key))" }

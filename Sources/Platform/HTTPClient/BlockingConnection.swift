@@ -17,7 +17,7 @@ public final class BlockingConnection {
     }
 
     /// Sends a request and returns its response, or nil if no valid JSON response arrives.
-    public func exchange(
+    public func sendAndReceive(
         _ request: [UInt8],
         timeoutMilliseconds: Int
     ) throws(LoopError) -> (status: Int, json: JSONValue)? {

@@ -19,13 +19,13 @@ final class ConnectionPool {
     private final class Connection {
         let tcp: TCPConnection
         /// The request in flight; nil while the connection is idle.
-        var call: Call?
+        var call: PooledRequest?
         var idleSince: UInt64 = 0
 
         init(_ tcp: TCPConnection) { self.tcp = tcp }
     }
 
-    private final class Call {
+    private final class PooledRequest {
         let request: [UInt8]
         let port: UInt16
         let startedAt: UInt64
@@ -55,23 +55,23 @@ final class ConnectionPool {
         timeout: UInt64,
         done: @escaping (HTTPResult) -> Void
     ) {
-        let call = Call(request, port: port, startedAt: self.loop.now)
+        let call = PooledRequest(request, port: port, startedAt: self.loop.now)
         call.done = done
-        call.timer = self.loop.timer(afterNanoseconds: timeout) {
+        call.timer = self.loop.startTimer(afterNanoseconds: timeout) {
             // The host may have moved, and each of its connections would cost another timeout.
-            for connection in self.idle[port] ?? [] { self.discard(connection, port: port) }
-            self.end(call, .failure(.timedOut))
+            for connection in self.idle[port] ?? [] { self.discardConnection(connection, port: port) }
+            self.completeRequest(call, with: .failure(.timedOut))
         }
         guard let connection = self.idle[port]?.popLast() else { return self.connect(call) }
         self.idleCount -= 1
         if let old = self.idle[port]?.first, call.startedAt > old.idleSince + Self.surplusLifetime {
-            self.discard(old, port: port)
+            self.discardConnection(old, port: port)
         }
         call.isReused = true
-        self.write(call, to: connection)
+        self.writeRequest(call, to: connection)
     }
 
-    private func connect(_ call: Call) {
+    private func connect(_ call: PooledRequest) {
         let port = call.port
         call.isReused = false
         self.loop.connect(port: port) { result in
@@ -79,23 +79,23 @@ final class ConnectionPool {
             case .success(let tcp):
                 guard call.done != nil else { return tcp.abort() }
                 let connection = Connection(tcp)
-                tcp.onRead = { self.read($0, from: connection, port: port) }
-                tcp.onClose = { _ in self.closed(connection, port: port) }
-                self.write(call, to: connection)
+                tcp.onRead = { self.handleResponseBytes($0, from: connection, port: port) }
+                tcp.onClose = { _ in self.handleClose(connection, port: port) }
+                self.writeRequest(call, to: connection)
             case .failure(let error):
                 let failure = error.isTimeout ? .timedOut : HTTPFailure(.unreachable(error))
-                self.end(call, .failure(failure))
+                self.completeRequest(call, with: .failure(failure))
             }
         }
     }
 
-    private func write(_ call: Call, to connection: Connection) {
+    private func writeRequest(_ call: PooledRequest, to connection: Connection) {
         (connection.call, call.connection, call.sentAt) = (call, connection, self.loop.now)
         connection.tcp.write(call.request)
     }
 
-    private func read(_ bytes: UnsafeRawBufferPointer, from connection: Connection, port: UInt16) {
-        guard let call = connection.call else { return self.discard(connection, port: port) }
+    private func handleResponseBytes(_ bytes: UnsafeRawBufferPointer, from connection: Connection, port: UInt16) {
+        guard let call = connection.call else { return self.discardConnection(connection, port: port) }
         do throws(HTTPError) {
             guard var response = try call.reader.read(bytes) else { return }
             response.arrivedAt = self.loop.now
@@ -108,21 +108,21 @@ final class ConnectionPool {
                 self.idleCount += 1
             }
             let timed = HTTPClientResponse(response, startedAt: call.startedAt, sentAt: call.sentAt)
-            self.end(call, .success(timed))
+            self.completeRequest(call, with: .success(timed))
         } catch {
-            self.end(call, .failure(.malformed))
+            self.completeRequest(call, with: .failure(.malformed))
         }
     }
 
-    private func closed(_ connection: Connection, port: UInt16) {
-        guard let call = connection.call.take() else { return self.discard(connection, port: port) }
-        guard call.isReused else { return self.end(call, .failure(.closed)) }
+    private func handleClose(_ connection: Connection, port: UInt16) {
+        guard let call = connection.call.take() else { return self.discardConnection(connection, port: port) }
+        guard call.isReused else { return self.completeRequest(call, with: .failure(.closed)) }
         (call.connection, call.reader) = (nil, ResponseReader())
         self.connect(call)
     }
 
     /// Closes a connection that has no request in flight.
-    private func discard(_ connection: Connection, port: UInt16) {
+    private func discardConnection(_ connection: Connection, port: UInt16) {
         connection.tcp.abort()
         guard let index = self.idle[port]?.firstIndex(where: { $0 === connection }) else { return }
         self.idle[port]?.remove(at: index)
@@ -130,7 +130,7 @@ final class ConnectionPool {
     }
 
     /// Reports the result, and closes the call's connection unless the pool has taken it back.
-    private func end(_ call: Call, _ result: HTTPResult) {
+    private func completeRequest(_ call: PooledRequest, with result: HTTPResult) {
         guard let done = call.done.take() else { return }
         call.timer.take()?.cancel()
         if let connection = call.connection.take() {

@@ -8,7 +8,7 @@ extension EventLoop {
     /// `readsUntilClose`, an orderly close ends a body that declares no length. Abandoning the
     /// returned handle counts as such a close.
     @discardableResult
-    public func exchange(
+    public func sendHTTPRequest(
         _ request: [UInt8],
         port: UInt16,
         at address: ListenAddress = .loopback,

@@ -146,18 +146,18 @@ public final class HTTPClient {
         _ requests: [Request],
         until isAbandoned: (() -> Bool)? = nil
     ) async -> [HTTPResult] {
-        await self.exchange(
+        await self.sendConcurrently(
             requests.map { request in
                 (
                     request,
-                    .control(request.method, request.target, host: "127.0.0.1:\(request.port)")
+                    .controlRequest(request.method, request.target, host: "127.0.0.1:\(request.port)")
                 )
             },
             until: isAbandoned
         )
     }
 
-    private func exchange(
+    private func sendConcurrently(
         _ requests: [(Request, HTTPRequestBuilder)],
         until isAbandoned: (() -> Bool)?
     ) async -> [HTTPResult] {
@@ -172,26 +172,26 @@ public final class HTTPClient {
                     missing -= 1
                     if missing == 0 { continuation.resume(returning: results.compactMap { $0 }) }
                 }
-                let bytes = builder.bytes(body: request.body?.serialized() ?? [])
+                let bytes = builder.serialize(body: request.body?.serialized() ?? [])
                 let timeout =
                     request.timeoutMilliseconds * 1_000_000
                     + Self.roundTripsPerRequest * (self.remoteRoundTrips[request.port] ?? 0)
                 if let pool = self.pool, request.mayReuseConnection, isAbandoned == nil {
                     pool.send(bytes, port: request.port, timeout: timeout, done: done)
                 } else {
-                    open.append(self.start(bytes, port: request.port, timeout: timeout, done))
+                    open.append(self.startRequest(bytes, port: request.port, timeout: timeout, completion: done))
                 }
             }
-            if let isAbandoned { self.cancel(open, when: isAbandoned) }
+            if let isAbandoned { self.cancelRequests(open, when: isAbandoned) }
         }
     }
 
-    private func cancel(_ open: [OneShotRequest], when isAbandoned: @escaping () -> Bool) {
-        _ = self.loop.timer(afterNanoseconds: 20_000_000) {
+    private func cancelRequests(_ open: [OneShotRequest], when isAbandoned: @escaping () -> Bool) {
+        _ = self.loop.startTimer(afterNanoseconds: 20_000_000) {
             if isAbandoned() {
                 for call in open { call.cancel() }
             } else if open.contains(where: \.isOpen) {
-                self.cancel(open, when: isAbandoned)
+                self.cancelRequests(open, when: isAbandoned)
             }
         }
     }
@@ -222,12 +222,12 @@ public final class HTTPClient {
     }
 
     /// Sends unsigned DynamoDB requests at once, and returns the results in their order.
-    public func dynamoDB(
+    public func callDynamoDB(
         _ calls: [DynamoDBCall],
         timeoutMilliseconds: UInt64 = 10_000,
         until isAbandoned: (() -> Bool)? = nil
     ) async -> [HTTPResult] {
-        await self.exchange(
+        await self.sendConcurrently(
             calls.map { call in
                 let host = "127.0.0.1:\(call.port)"
                 var builder = HTTPRequestBuilder.dynamoDB(call.operation, host: host)
@@ -248,25 +248,25 @@ public final class HTTPClient {
     }
 
     /// Sends one unsigned DynamoDB request.
-    public func dynamoDB(
+    public func callDynamoDB(
         _ operation: String,
-        _ body: JSONValue,
+        body: JSONValue,
         port: UInt16,
         timeoutMilliseconds: UInt64 = 10_000
     ) async -> HTTPResult {
         let call = DynamoDBCall(operation, body, port: port)
-        return await self.dynamoDB([call], timeoutMilliseconds: timeoutMilliseconds)[0]
+        return await self.callDynamoDB([call], timeoutMilliseconds: timeoutMilliseconds)[0]
     }
 
-    private func start(
+    private func startRequest(
         _ request: [UInt8],
         port: UInt16,
         timeout: UInt64,
-        _ done: @escaping (HTTPResult) -> Void
+        completion done: @escaping (HTTPResult) -> Void
     ) -> OneShotRequest {
         let start = self.loop.now
         weak var handle: OneShotRequest?
-        let open = self.loop.exchange(request, port: port, timeout: timeout) { result in
+        let open = self.loop.sendHTTPRequest(request, port: port, timeout: timeout) { result in
             done(result.map { HTTPClientResponse($0, startedAt: start, sentAt: handle?.sentAt ?? start) })
         }
         handle = open

@@ -18,7 +18,7 @@ extension TCPConnection {
                 return self.abort()
             }
             // The response is out of scope here, so the buffer is reused and not copied.
-            reader.release()
+            reader.discardLastResponse()
         }
     }
 }
@@ -43,16 +43,16 @@ public final class KeepAliveConnection {
     ) {
         self.done = done
         let timeout = deadline - min(deadline, self.loop.now)
-        self.timer = self.loop.timer(afterNanoseconds: timeout) { self.finish(nil) }
+        self.timer = self.loop.startTimer(afterNanoseconds: timeout) { self.completeRequest(nil) }
         if let tcp = self.tcp { return tcp.write(request) }
         self.loop.connect(port: self.port) { result in
-            guard case .success(let tcp) = result else { return self.finish(nil) }
+            guard case .success(let tcp) = result else { return self.completeRequest(nil) }
             guard self.done != nil else { return tcp.abort() }
             self.tcp = tcp
-            tcp.readResponses { self.finish($0) }
+            tcp.readResponses { self.completeRequest($0) }
             tcp.onClose = { _ in
                 self.tcp = nil
-                self.finish(nil)
+                self.completeRequest(nil)
             }
             tcp.write(request)
         }
@@ -63,7 +63,7 @@ public final class KeepAliveConnection {
         self.tcp.take()?.abort()
     }
 
-    private func finish(_ response: ReceivedResponse?) {
+    private func completeRequest(_ response: ReceivedResponse?) {
         guard let done = self.done.take() else { return }
         self.timer?.cancel()
         if response == nil { self.close() }

@@ -34,9 +34,9 @@ struct ResponseReader {
 
     /// Returns the response without a declared length that the end of the stream completes.
     mutating func readAtClose() -> ReceivedResponse? {
-        self.parser.last().map { ReceivedResponse(message: $0, parser: self.parser) }
+        self.parser.finishAtEOF().map { ReceivedResponse(message: $0, parser: self.parser) }
     }
 
     /// Frees the last response, so that an idle connection holds no large buffer.
-    mutating func release() { self.parser.discardResponse() }
+    mutating func discardLastResponse() { self.parser.discardResponse() }
 }

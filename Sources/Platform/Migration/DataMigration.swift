@@ -8,8 +8,8 @@ public import Topology
 /// Brings a stopped cluster's data into a format that the nodes can open.
 public struct DataMigration {
     private let directory: ClusterDirectory
-    private let folders: DirectorySwitch
-    private let progress = Progress()
+    private let folders: AtomicDirectorySwap
+    private let progress = MigrationProgress()
 
     /// Migrates format 1, and leaves data in any other format untouched.
     ///
@@ -19,36 +19,36 @@ public struct DataMigration {
     /// - Throws: if the format is unsupported or the migration fails. The original stays intact.
     public static func run(in directory: ClusterDirectory, requested: Topology) throws(ClusterError)
     {
-        let migration = Self(directory: directory, folders: DirectorySwitch(directory: directory))
+        let migration = Self(directory: directory, folders: AtomicDirectorySwap(directory: directory))
         try directory.checkAccess()
         do {
             try migration.folders.recover()
         } catch {
             throw ClusterError(error)
         }
-        let nodes = Files.names(in: directory.nodesDirectory).filter(directory.holdsData)
+        let nodes = Files.entryNames(in: directory.nodesDirectory).filter(directory.holdsData)
         let identities = nodes.compactMap { NodeIdentity(of: $0, in: directory) }
         guard let first = identities.first else { return }
         guard identities.allSatisfy({ $0.format == 1 }) else {
-            return try migration.checkSupported(identities)
+            return try migration.checkFormatsSupported(identities)
         }
         do {
             // A corrupt identity file does not make the database beside it unreadable.
             let uninitialized = identities.filter { !$0.isReady }.map(\.node)
             try migration.migrate(
-                nodes.filter { !uninitialized.contains($0) },
-                of: first.cluster,
-                requested
+                nodes: nodes.filter { !uninitialized.contains($0) },
+                cluster: first.cluster,
+                requested: requested
             )
         } catch {
             // Frees the space now. If that fails, the next start tries again.
             try? migration.folders.recover()
-            throw migration.explain(error)
+            throw migration.makeMigrationError(error)
         }
     }
 
-    private func checkSupported(_ identities: [NodeIdentity]) throws(ClusterError) {
-        guard let found = identities.first(where: { !Formats.own.reads($0.format) })
+    private func checkFormatsSupported(_ identities: [NodeIdentity]) throws(ClusterError) {
+        guard let found = identities.first(where: { !FormatVersions.own.canRead($0.format) })
         else { return }
         let path = self.directory.dataDirectory(found.node)
         guard found.format != 1 else {
@@ -57,18 +57,18 @@ public struct DataMigration {
                 hint: "Move that directory elsewhere; the node then rebuilds from its peers."
             )
         }
-        let age = found.format > Formats.own.newest ? "a newer" : "an older"
+        let age = found.format > FormatVersions.own.newest ? "a newer" : "an older"
         throw ClusterError(
             "\(path) was written by \(age) Atoll (format \(found.format)); this version reads "
-                + "\(Formats.own.readText) and migrates format 1",
+                + "\(FormatVersions.own.readText) and migrates format 1",
             hint: "Nothing was changed. Start the cluster with the version that wrote it, or "
                 + "start a separate cluster: atoll up --cluster NAME"
         )
     }
 
-    private func migrate(_ nodes: [String], of cluster: String, _ requested: Topology) throws {
+    private func migrate(nodes: [String], cluster: String, requested: Topology) throws {
         self.progress.print(
-            "Migrating cluster \(cluster) from data format 1 to format \(Formats.own.written)"
+            "Migrating cluster \(cluster) from data format 1 to format \(FormatVersions.own.written)"
         )
         // A file size limit must fail the write instead of killing the process.
         let handler = signal(SIGXFSZ, SIG_IGN)
@@ -78,21 +78,21 @@ public struct DataMigration {
         let topology =
             Files.exists(saved)
             ? try Topology.load(nameOrPath: saved, defaultName: "atoll") : requested
-        let old = try OldCluster(self.directory, nodes: nodes, topology)
+        let old = try LegacyCluster(self.directory, nodes: nodes, topology)
         for node in topology.nodes where !nodes.contains(node.name) {
             self.progress.print(
                 "  warning: \(node.name) has no data; only what other nodes hold is migrated"
             )
         }
         var membership = ClusterMembership(bootstrapping: topology, cluster: cluster)
-        for region in topology.regions { membership.markEstablished(region.name) }
-        let plans = TablePlan.all(for: old.tables, in: topology.regions.map(\.id))
+        for region in topology.regions { membership.markRegionBootstrapped(region.name) }
+        let plans = TableMigrationPlan.makePlans(for: old.tables, in: topology.regions.map(\.id))
             .sorted { ($0.local?.record.id.number ?? .max) < ($1.local?.record.id.number ?? .max) }
         var done = 0
         for region in topology.regions {
             var writer = try RegionWriter(region.id, membership, in: self.folders.staging)
             for plan in plans where plan.region == region.id {
-                let table = writer.create(plan)
+                let table = writer.createTable(plan)
                 var loader = TableLoader(table, in: writer, self.progress)
                 let count = try loader.load(plan, from: old)
                 done += 1
@@ -108,7 +108,7 @@ public struct DataMigration {
         self.progress.print("Migration complete. The original data is kept in \(original)")
     }
 
-    private func explain(_ error: any Error) -> ClusterError {
+    private func makeMigrationError(_ error: any Error) -> ClusterError {
         let cause =
             switch error {
             case let error as ClusterError: error
@@ -121,7 +121,7 @@ public struct DataMigration {
             }
         return ClusterError(
             "cannot migrate \(self.directory.path) from format 1 (this version reads "
-                + "\(Formats.own.readText)): \(cause.message)",
+                + "\(FormatVersions.own.readText)): \(cause.message)",
             hint: (cause.hint.isEmpty ? "" : cause.hint + "\n  ")
                 + "The original data is unchanged. Run \"atoll up\" again to continue."
         )

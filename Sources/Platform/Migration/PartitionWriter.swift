@@ -35,7 +35,7 @@ final class PartitionWriter {
     }
 
     /// Merges versions by last writer wins, keeping their timestamps and recording conflicts.
-    func merge(_ versions: [OldPartition.Version], from source: RegionID, _ clocks: inout Clocks)
+    func mergeVersions(_ versions: [LegacyPartition.KeyedItemRecord], from source: RegionID, clocks: inout NodeClocks)
         throws
     {
         let changes = versions.map { key, record in
@@ -49,61 +49,61 @@ final class PartitionWriter {
         }
         var batch = ChangeBatch(source: source, epoch: 0, extent: .backfill, changes: changes)
         while !batch.changes.isEmpty {
-            let outcome = try self.state.evaluate(batch, &clocks, self.store)
+            let outcome = try self.state.evaluateRemoteBatch(batch, clocks: &clocks, store: self.store)
             guard case .proposal(let proposal, let counts) = outcome else { throw self.invalidItem }
-            try self.apply(proposal.payload)
+            try self.applyToReplicas(proposal.payload)
             batch.changes.removeFirst(counts.decided ?? batch.changes.count)
         }
     }
 
     /// Adds entries to a partition of a global index.
-    func add(_ entries: [IndexChange], from source: Partition) throws {
-        let batch = IndexBatch(
+    func addIndexEntries(_ entries: [IndexChange], from source: Partition) throws {
+        let batch = IndexUpdateBatch(
             source: source.id,
             range: source.range,
             extent: .backfill,
             changes: entries
         )
-        guard case .proposal(let proposal) = try self.state.evaluate(batch, self.store) else {
+        guard case .proposal(let proposal) = try self.state.evaluateIndexBatch(batch, store: self.store) else {
             throw self.invalidItem
         }
-        try self.apply(proposal.payload)
+        try self.applyToReplicas(proposal.payload)
     }
 
     /// Records an old conflict, with the winning item if that is still the current version.
-    func record(_ old: ConflictRecord) throws {
+    func recordConflict(_ old: ConflictRecord) throws {
         var conflict = old
-        let stored = try self.state.storedRecord(ItemKey(trusted: old.key), self.store)
+        let stored = try self.state.readStoredRecord(ItemKey(trusted: old.key), from: self.store)
         if let stored, stored.timestamp == old.winner {
-            conflict.winnerImage = ConflictRecord.retainedImage(stored.image)
+            conflict.winnerImage = ConflictRecord.sizeLimitedImage(stored.image)
         }
         var writer = ByteWriter()
-        writer.u8(Self.conflictCommand)
+        writer.writeU8(Self.conflictCommand)
         conflict.encode(into: &writer)
-        try self.apply(writer.bytes)
+        try self.applyToReplicas(writer.bytes)
     }
 
     /// Marks the global indexes and other regions as caught up, and creates the Raft group.
-    func finish(indexes: [IndexRecord] = [], regions: [GlobalState.Replica] = []) throws {
+    func finish(indexes: [IndexRecord] = [], regions: [GlobalTableState.Replica] = []) throws {
         if !regions.isEmpty, let proposal = self.state.tombstoneProposal {
-            try self.apply(proposal.payload)
+            try self.applyToReplicas(proposal.payload)
         }
         for index in indexes {
-            try self.apply(
-                self.state.proposal(starting: index.id, index.definition, isAdded: false).payload
+            try self.applyToReplicas(
+                self.state.makeStartIndexProposal(index.id, definition: index.definition, isAdded: false).payload
             )
         }
         // Each cursor takes one more command, and must point at the last: no log precedes it.
         let end = self.state.appliedIndex + UInt64(indexes.count + regions.count)
         for index in indexes {
-            try self.apply(self.state.proposal(movingIndex: index.id, to: end).payload)
+            try self.applyToReplicas(self.state.makeIndexCursorProposal(for: index.id, upTo: end).payload)
         }
         for other in regions {
             let cursor = OutboundCursor(to: other.region, since: other.joined, .init(index: end))
-            try self.apply(self.state.proposal(recording: cursor).payload)
+            try self.applyToReplicas(self.state.makeCursorProposal(cursor).payload)
         }
         for (state, storage) in self.replicas {
-            storage.createGroup(state.id, Configuration(voters: self.members), applied: end)
+            storage.createRaftGroup(state.id, members: Configuration(voters: self.members), applied: end)
         }
     }
 
@@ -111,14 +111,14 @@ final class PartitionWriter {
         .corrupt("an item does not match the key schema of table \(self.state.descriptor.name)")
     }
 
-    private func apply(_ command: [UInt8]) throws {
+    private func applyToReplicas(_ command: [UInt8]) throws {
         let index = self.state.appliedIndex + 1
         for slot in self.replicas.indices {
             let storage = self.replicas[slot].storage
-            try self.replicas[slot].state.apply(command, at: index, storage.items)
+            try self.replicas[slot].state.applyLogEntry(command, at: index, storage.items)
             self.replicas[slot].state.persistMeta(into: storage.items)
-            try storage.commitReplayed()
-            self.replicas[slot].state.turnCommitted()
+            try storage.commitReplayedWrites()
+            self.replicas[slot].state.storeDidCommit()
         }
     }
 }

@@ -47,7 +47,7 @@ struct RegionWriter {
     /// Adds a table to the catalog and returns it with its ids assigned.
     ///
     /// Tables keep their old ids if the caller adds them in ascending order.
-    mutating func create(_ plan: TablePlan) -> TableRecord {
+    mutating func createTable(_ plan: TableMigrationPlan) -> TableRecord {
         let index = max(self.catalog.version + 1, plan.local?.record.id.number ?? 0)
         _ = self.catalog.apply(.createTable(plan.record), at: index)
         guard let table = self.catalog.table(TableID(index)) else {
@@ -59,16 +59,16 @@ struct RegionWriter {
     /// Writes the catalog to every node, then syncs and closes the stores.
     func finish() throws {
         var checkpoint = ByteWriter()
-        checkpoint.u64(self.catalog.version)
-        checkpoint.block(self.catalog.encoded)
+        checkpoint.writeU64(self.catalog.version)
+        checkpoint.writeSizedBytes(self.catalog.encoded)
         let voters = self.catalog.nodeList.voters.map(self.catalog.currentReplica)
         let members = Configuration(
             voters: voters,
             learners: self.catalog.replicas.filter { !voters.contains($0) }
         )
         for (items, files, storage) in self.nodes.values {
-            storage.put(.meta, PartitionKeys.groupRecord(.catalog), checkpoint.bytes)
-            storage.createGroup(.catalog, members, applied: self.catalog.version)
+            storage.put(.meta, PartitionStoreKeys.raftGroupStateKey(.catalog), checkpoint.bytes)
+            storage.createRaftGroup(.catalog, members: members, applied: self.catalog.version)
             try storage.commit(sync: true)
             try items.flush(waits: true)
             items.close()
@@ -79,11 +79,11 @@ struct RegionWriter {
 
 extension NodeStorage {
     /// Creates a Raft replica whose state includes entries `1...applied` and whose log is empty.
-    func createGroup(_ id: PartitionID, _ members: Configuration, applied: UInt64) {
+    func createRaftGroup(_ id: PartitionID, members: Configuration, applied: UInt64) {
         let base = LogPosition(index: LogIndex(applied), term: applied == 0 ? .zero : Term(1))
         self.journal.resetLog(id, after: base)
-        self.journal.setVote(base.term, nil, of: id)
+        self.journal.setVote(term: base.term, candidate: nil, of: id)
         self.journal.setMembers(members, at: .zero, of: id)
-        self.journal.setApplied(through: base.index, of: id)
+        self.journal.setAppliedIndex(base.index, of: id)
     }
 }

@@ -14,13 +14,13 @@ struct TableLoader {
     private let table: TableRecord
     private let region: RegionWriter
     private let partitions: [PartitionWriter]
-    private let progress: Progress
+    private let progress: MigrationProgress
     /// Supplies the time of the conflicts that the merge decides.
-    private var clocks: Clocks
+    private var clocks: NodeClocks
     /// The versions of each key that have already been compared with a different version.
     private var contenders: [ItemKey: [HybridTimestamp]] = [:]
 
-    init(_ table: TableRecord, in region: RegionWriter, _ progress: Progress) {
+    init(_ table: TableRecord, in region: RegionWriter, _ progress: MigrationProgress) {
         let descriptor = TableDescriptor(
             id: table.id,
             name: table.name,
@@ -34,7 +34,7 @@ struct TableLoader {
         self.partitions = region.catalog.partitions(of: table.id).map {
             PartitionWriter($0, descriptor, in: region)
         }
-        self.clocks = Clocks(
+        self.clocks = NodeClocks(
             HybridClock(mode: .hybrid, region: region.id),
             now: Instant(nanoseconds: readClock(CLOCK_MONOTONIC)),
             wall: WallTime(nanoseconds: readClock(CLOCK_REALTIME))
@@ -42,24 +42,24 @@ struct TableLoader {
     }
 
     /// Loads the local copy, merges the remote copies into it, and returns the number of items.
-    mutating func load(_ plan: TablePlan, from cluster: OldCluster) throws -> UInt64 {
+    mutating func load(_ plan: TableMigrationPlan, from cluster: LegacyCluster) throws -> UInt64 {
         if let local = plan.local {
-            try cluster.partitions(of: local) { old in
-                try old.versions { try self.merge($0, from: local.region) }
-                try old.conflicts { conflict in
+            try cluster.forEachPartition(of: local) { old in
+                try old.forEachVersionBatch { try self.mergeVersions($0, from: local.region) }
+                try old.forEachConflict { conflict in
                     for partition in self.partitions
                     where partition.state.range.contains(conflict.key) {
-                        try partition.record(conflict)
+                        try partition.recordConflict(conflict)
                     }
                 }
             }
         }
         for remote in plan.remote {
-            try cluster.partitions(of: remote) { old in
-                try old.versions { try self.merge($0, from: remote.region) }
+            try cluster.forEachPartition(of: remote) { old in
+                try old.forEachVersionBatch { try self.mergeVersions($0, from: remote.region) }
             }
         }
-        for index in self.table.options.globals { try self.build(index) }
+        for index in self.table.options.globals { try self.buildIndex(index) }
         let others = self.table.global?.destinations.filter { $0.region != self.region.id } ?? []
         for partition in self.partitions {
             try partition.finish(indexes: self.table.options.globals, regions: others)
@@ -67,24 +67,24 @@ struct TableLoader {
         return self.partitions.reduce(0) { $0 + $1.state.itemCount }
     }
 
-    private mutating func merge(_ versions: [OldPartition.Version], from source: RegionID) throws {
+    private mutating func mergeVersions(_ versions: [LegacyPartition.KeyedItemRecord], from source: RegionID) throws {
         for partition in self.partitions {
             let range = partition.state.range
             var own = versions.filter { range.contains($0.key.bytes) }
             if source != self.region.id {
-                own = try own.filter { try self.isNew($0, to: partition) }
+                own = try own.filter { try self.isUnseenVersion($0, to: partition) }
             }
-            try partition.merge(own, from: source, &self.clocks)
+            try partition.mergeVersions(own, from: source, clocks: &self.clocks)
         }
         self.progress.advance(by: versions.count)
     }
 
     /// Several regions can hold the same losing version, which must count as one conflict.
-    private mutating func isNew(_ version: OldPartition.Version, to partition: PartitionWriter)
+    private mutating func isUnseenVersion(_ version: LegacyPartition.KeyedItemRecord, to partition: PartitionWriter)
         throws -> Bool
     {
         let (key, timestamp) = (version.key, version.record.timestamp)
-        guard let stored = try partition.state.storedRecord(key, partition.store) else {
+        guard let stored = try partition.state.readStoredRecord(key, from: partition.store) else {
             return true
         }
         guard stored.timestamp != timestamp, self.contenders[key]?.contains(timestamp) != true else {
@@ -94,7 +94,7 @@ struct TableLoader {
         return true
     }
 
-    private func build(_ index: IndexRecord) throws {
+    private func buildIndex(_ index: IndexRecord) throws {
         let descriptor = TableDescriptor(
             id: index.id,
             name: self.table.name,
@@ -108,7 +108,7 @@ struct TableLoader {
         for source in self.partitions {
             var cursor: ItemKey?
             repeat {
-                let batch = try source.state.indexBackfill(
+                let batch = try source.state.readIndexBackfillChunk(
                     index.definition,
                     after: cursor,
                     bytesMax: Self.indexBatchBytes,
@@ -117,7 +117,7 @@ struct TableLoader {
                 for target in targets {
                     let range = target.state.range
                     let entries = batch.changes.filter { range.contains($0.key) }
-                    if !entries.isEmpty { try target.add(entries, from: source.state) }
+                    if !entries.isEmpty { try target.addIndexEntries(entries, from: source.state) }
                 }
                 self.progress.advance(by: batch.changes.count)
                 cursor = batch.next

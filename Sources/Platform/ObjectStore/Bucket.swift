@@ -10,7 +10,7 @@ public struct BucketError: Error, Equatable, Sendable {
         self.message = message
     }
 
-    static func noBucket(_ advice: String) -> BucketError {
+    static func noSuchBucket(advice: String) -> BucketError {
         BucketError(
             "NoSuchBucket",
             "The specified bucket does not exist (Service: Amazon S3; Status Code: 404; "
@@ -74,9 +74,9 @@ public struct BucketLocation: Sendable {
             throw BucketError("InvalidBucketName", "The specified bucket is not valid: \(name)")
         }
         guard let address else { return FolderBucket(folder: "\(self.folder)/\(name)") }
-        guard let endpoint = LocalAddress(address) else {
-            throw BucketError("Unavailable", "\(address) is not of the form \(LocalAddress.form)")
+        guard let endpoint = LocalhostURL(address) else {
+            throw BucketError("Unavailable", "\(address) is not of the form \(LocalhostURL.form)")
         }
-        return S3Bucket(name: name, endpoint: endpoint, signer: Signer(region: self.region))
+        return S3Bucket(name: name, endpoint: endpoint, signer: S3RequestSigner(region: self.region))
     }
 }

@@ -16,15 +16,15 @@ public final class Digest {
     static func sha256() -> Digest { Digest(EVP_sha256()) }
 
     /// The MD5 in base 64, as manifests and `Content-MD5` have it.
-    public static func checksum(of bytes: [UInt8]) -> String {
-        self.md5().adding(bytes).finishAsBase64()
+    public static func base64MD5(of bytes: [UInt8]) -> String {
+        self.md5().update(bytes).finishAsBase64()
     }
 
     public func finishAsBase64() -> String {
         String(decoding: Base64.encoded(self.finish()), as: UTF8.self)
     }
 
-    @discardableResult public func adding(_ bytes: [UInt8]) -> Digest {
+    @discardableResult public func update(_ bytes: [UInt8]) -> Digest {
         EVP_DigestUpdate(self.context, bytes, bytes.count)
         return self
     }

@@ -20,7 +20,7 @@ struct FolderBucket: Bucket {
         let beginning = parts.removeLast()
         let above = parts.filter { !$0.isEmpty }.map { String(decoding: $0, as: UTF8.self) + "/" }
             .joined()
-        var pending = try Self.names(in: self.path(above))
+        var pending = try Self.listDirectory(at: self.filePath(forKey: above))
             .filter { $0.utf8.starts(with: beginning) }.map { above + $0 }
         var objects: [StoredObject] = []
         while let key = pending.popLast() {
@@ -28,9 +28,9 @@ struct FolderBucket: Bucket {
             var status = stat()
             // Follow links to files, but not to folders, which could form a cycle.
             if lstat(path, &status) == 0, status.st_mode & S_IFMT == S_IFDIR {
-                pending += try Self.names(in: path).map { "\(key)/\($0)" }
+                pending += try Self.listDirectory(at: path).map { "\(key)/\($0)" }
             } else if stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG {
-                objects.append(Self.object(key, status))
+                objects.append(Self.makeObject(key: key, status: status))
                 guard objects.count <= StoredObject.listedMax else { throw .tooManyObjects }
             }
         }
@@ -38,14 +38,14 @@ struct FolderBucket: Bucket {
     }
 
     /// Lists a folder, and throws instead of treating an unreadable one as empty.
-    private static func names(in path: String) throws(BucketError) -> [String] {
+    private static func listDirectory(at path: String) throws(BucketError) -> [String] {
         guard access(path, R_OK | X_OK) == 0 || !Files.isDirectory(path) else {
             throw BucketError("AccessDenied", "cannot list \(path)")
         }
-        return Files.names(in: path)
+        return Files.entryNames(in: path)
     }
 
-    private static func object(_ key: String, _ status: stat) -> StoredObject {
+    private static func makeObject(key: String, status: stat) -> StoredObject {
         let version = "\(status.st_ino) \(status.st_mtim.tv_sec) \(status.st_mtim.tv_nsec)"
         return StoredObject(key: key, size: Int(status.st_size), version: version)
     }
@@ -66,7 +66,7 @@ struct FolderBucket: Bucket {
             count = max(0, pread(file, buffer.baseAddress, size, off_t(offset)))
         }
         var status = stat()
-        guard !bytes.isEmpty, fstat(file, &status) == 0, Self.object(object.key, status) == object
+        guard !bytes.isEmpty, fstat(file, &status) == 0, Self.makeObject(key: object.key, status: status) == object
         else { throw .overwritten }
         return bytes
     }
@@ -76,36 +76,36 @@ struct FolderBucket: Bucket {
         var offset = 0
         while offset < object.size {
             let piece = try self.read(object, from: offset)
-            digest.adding(piece)
+            digest.update(piece)
             offset += piece.count
         }
         return digest.finish().hexadecimal
     }
 
     func write(_ bytes: [UInt8], to key: String) throws(BucketError) -> String {
-        let path = try self.path(key)
+        let path = try self.filePath(forKey: key)
         try Self.mappingFileErrors { () throws(FileError) in
-            try Files.createDirectory(Files.directory(of: path))
+            try Files.createDirectory(Files.parentDirectory(of: path))
             try Files.write(bytes, to: path)
         }
-        return Digest.md5().adding(bytes).finish().hexadecimal
+        return Digest.md5().update(bytes).finish().hexadecimal
     }
 
     /// Deletes an object and any folders that become empty, as S3 does.
     func remove(_ key: String) throws(BucketError) {
-        var path = try self.path(key)
+        var path = try self.filePath(forKey: key)
         guard unlink(path) == 0 || errno == ENOENT else {
             throw BucketError("AccessDenied", "cannot delete \(path)")
         }
         repeat {
-            path = Files.directory(of: path)
+            path = Files.parentDirectory(of: path)
         } while path.utf8.count > self.folder.utf8.count && rmdir(path) == 0
     }
 
     /// Returns a key's path, rejecting keys that would escape the folder.
-    private func path(_ key: String) throws(BucketError) -> String {
+    private func filePath(forKey key: String) throws(BucketError) -> String {
         guard Files.isDirectory(self.folder) else {
-            throw .noBucket("Here a bucket is a folder: mkdir -p \(Escape.shell(self.folder))")
+            throw .noSuchBucket(advice: "Here a bucket is a folder: mkdir -p \(Escape.shell(self.folder))")
         }
         let parts = key.utf8.split(separator: UInt8(ascii: "/"))
             .map { String(decoding: $0, as: UTF8.self) }

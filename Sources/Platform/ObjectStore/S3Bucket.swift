@@ -10,8 +10,8 @@ struct S3Bucket: Bucket {
     private static let triesMax = 4
 
     let name: String
-    let endpoint: LocalAddress
-    let signer: Signer
+    let endpoint: LocalhostURL
+    let signer: S3RequestSigner
 
     func create() throws(BucketError) {
         // us-east-1 is selected by omitting the location constraint.
@@ -19,9 +19,9 @@ struct S3Bucket: Bucket {
             "<CreateBucketConfiguration><LocationConstraint>\(self.signer.region)"
             + "</LocationConstraint></CreateBucketConfiguration>"
         do {
-            _ = try self.send(
+            _ = try self.sendRequest(
                 "PUT",
-                "",
+                target: "",
                 body: self.signer.region == "us-east-1" ? [] : Array(configuration.utf8)
             )
         } catch {
@@ -31,7 +31,7 @@ struct S3Bucket: Bucket {
 
     func list(prefix: String) throws(BucketError) -> [StoredObject] {
         var listing = S3Listing(prefix: prefix, endpoint: self.endpoint.text)
-        while let query = listing.nextQuery { try listing.add(try self.send("GET", "?" + query)) }
+        while let query = listing.nextQuery { try listing.addPage(try self.sendRequest("GET", target: "?" + query)) }
         return listing.objects
     }
 
@@ -42,7 +42,7 @@ struct S3Bucket: Bucket {
         ]
         let bytes: [UInt8]
         do {
-            bytes = try self.send("GET", Self.path(object.key), headers: headers)
+            bytes = try self.sendRequest("GET", target: Self.urlPath(forKey: object.key), headers: headers)
         } catch {
             let isChanged = ["S3PreconditionFailed", "S3NoSuchKey"].contains(error.code)
             throw isChanged ? .overwritten : error
@@ -56,22 +56,22 @@ struct S3Bucket: Bucket {
     /// Uploads an object; S3 verifies the MD5, which is also the ETag of a single-part upload.
     func write(_ bytes: [UInt8], to key: String) throws(BucketError) -> String {
         let headers = [
-            "content-md5": Digest.checksum(of: bytes), "content-type": "application/octet-stream",
+            "content-md5": Digest.base64MD5(of: bytes), "content-type": "application/octet-stream",
         ]
-        _ = try self.send("PUT", Self.path(key), headers: headers, body: bytes)
-        return Digest.md5().adding(bytes).finish().hexadecimal
+        _ = try self.sendRequest("PUT", target: Self.urlPath(forKey: key), headers: headers, body: bytes)
+        return Digest.md5().update(bytes).finish().hexadecimal
     }
 
-    func remove(_ key: String) throws(BucketError) { _ = try self.send("DELETE", Self.path(key)) }
+    func remove(_ key: String) throws(BucketError) { _ = try self.sendRequest("DELETE", target: Self.urlPath(forKey: key)) }
 
-    private static func path(_ key: String) -> String {
+    private static func urlPath(forKey key: String) -> String {
         "/" + PercentCoding.encoded(key).replacing("%2F", with: "/")
     }
 
     /// Sends a request, retrying transient failures, and returns the body of a successful response.
-    private func send(
+    private func sendRequest(
         _ method: String,
-        _ target: String,
+        target: String,
         headers: [String: String] = [:],
         body: [UInt8] = []
     ) throws(BucketError) -> [UInt8] {
@@ -82,11 +82,11 @@ struct S3Bucket: Bucket {
             host: "127.0.0.1:\(self.endpoint.port)"
         )
         self.signer.sign(&request, headers: headers, body: body)
-        let bytes = request.bytes(body: body)
-        var response = self.exchange(bytes)
+        let bytes = request.serialize(body: body)
+        var response = self.sendOnce(bytes)
         for tries in 1..<Self.triesMax where response?.status ?? 500 >= 500 {
             usleep(100_000 << UInt32(tries))
-            response = self.exchange(bytes)
+            response = self.sendOnce(bytes)
         }
         guard let response else {
             throw BucketError(
@@ -95,11 +95,11 @@ struct S3Bucket: Bucket {
             )
         }
         if response.status / 100 == 2 { return Array(response.body) }
-        let error = XMLText(Array(response.body))
-        let code = String(error.text("Code")?.prefix(100) ?? "Unavailable")
-        if code == "NoSuchBucket" { throw .noBucket("\(self.endpoint.text) has no \(self.name)") }
+        let error = XMLFragment(Array(response.body))
+        let code = String(error.elementText(named: "Code")?.prefix(100) ?? "Unavailable")
+        if code == "NoSuchBucket" { throw .noSuchBucket(advice: "\(self.endpoint.text) has no \(self.name)") }
         let message =
-            error.text("Message") ?? "The server at \(self.endpoint.text) is not an S3 endpoint"
+            error.elementText(named: "Message") ?? "The server at \(self.endpoint.text) is not an S3 endpoint"
         throw BucketError(
             code,
             "\(message.prefix(500)) (Service: Amazon S3; Status Code: \(response.status); "
@@ -107,7 +107,7 @@ struct S3Bucket: Bucket {
         )
     }
 
-    private func exchange(_ request: [UInt8]) -> ReceivedResponse? {
+    private func sendOnce(_ request: [UInt8]) -> ReceivedResponse? {
         let (port, timeout) = (self.endpoint.port, Self.timeoutMilliseconds)
         let connection =
             try? BlockingConnection(port: port, timeoutMilliseconds: timeout, ofAnyUser: true)

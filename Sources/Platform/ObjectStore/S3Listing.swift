@@ -31,56 +31,56 @@ struct S3Listing {
         "encoding-type=url&list-type=2&prefix=\(PercentCoding.encoded(self.prefix))"
     }
 
-    mutating func add(_ body: [UInt8]) throws(BucketError) {
+    mutating func addPage(_ body: [UInt8]) throws(BucketError) {
         guard body.firstRange(of: "<ListBucketResult".utf8) != nil else {
             throw BucketError("Unavailable", "The server at \(self.endpoint) is not an S3 endpoint")
         }
-        let page = XMLText(body)
-        let entries = page.all("Contents")
+        let page = XMLFragment(body)
+        let entries = page.elements(named: "Contents")
         guard body.firstRange(of: "</ListBucketResult>".utf8) != nil,
             entries.count == body.ranges(of: "<Contents".utf8).count
-        else { throw self.invalid("a page is cut off or malformed") }
+        else { throw self.invalidListingError("a page is cut off or malformed") }
         let (known, isEncoded) = (self.byKey.count, page.normalizedText("EncodingType") == "url")
         for entry in entries {
-            let object = try self.object(entry, isEncoded: isEncoded)
+            let object = try self.parseObject(entry, isEncoded: isEncoded)
             self.byKey[Array(object.key.utf8)] = object
         }
         guard self.byKey.count <= StoredObject.listedMax else { throw .tooManyObjects }
         if self.byKey.count == known { self.emptyPages += 1 }
         guard self.emptyPages <= Self.emptyPagesMax else {
-            throw self.invalid("more than \(Self.emptyPagesMax) pages have no new object")
+            throw self.invalidListingError("more than \(Self.emptyPagesMax) pages have no new object")
         }
-        self.nextQuery = try self.token(after: page).map {
+        self.nextQuery = try self.continuationToken(after: page).map {
             "continuation-token=\(PercentCoding.encoded($0))&" + self.query
         }
     }
 
-    private func object(_ entry: XMLText, isEncoded: Bool) throws(BucketError) -> StoredObject {
-        guard var key = entry.text("Key"), !key.isEmpty,
+    private func parseObject(_ entry: XMLFragment, isEncoded: Bool) throws(BucketError) -> StoredObject {
+        guard var key = entry.elementText(named: "Key"), !key.isEmpty,
             let size = entry.normalizedText("Size").flatMap({ Int($0) }), 0...Self.objectBytesMax ~= size
-        else { throw self.invalid("an object has no Key or no valid Size") }
+        else { throw self.invalidListingError("an object has no Key or no valid Size") }
         if isEncoded { key = PercentCoding.decoded(Array(key.utf8)[...]) }
         guard key.utf8.starts(with: self.prefix.utf8) else {
-            throw self.invalid("a key does not start with the requested prefix")
+            throw self.invalidListingError("a key does not start with the requested prefix")
         }
-        let etag = entry.text("ETag")?.unicodeScalars.filter { ("#"..."~").contains($0) }
+        let etag = entry.elementText(named: "ETag")?.unicodeScalars.filter { ("#"..."~").contains($0) }
         return StoredObject(key: key, size: size, version: etag.map { String($0) } ?? "")
     }
 
-    private mutating func token(after page: XMLText) throws(BucketError) -> String? {
+    private mutating func continuationToken(after page: XMLFragment) throws(BucketError) -> String? {
         let isTruncated = page.normalizedText("IsTruncated")
         guard isTruncated != "false" else { return nil }
-        guard let token = page.text("NextContinuationToken"), !token.isEmpty else {
+        guard let token = page.elementText(named: "NextContinuationToken"), !token.isEmpty else {
             guard isTruncated != nil else { return nil }
-            throw self.invalid("a truncated page has no NextContinuationToken")
+            throw self.invalidListingError("a truncated page has no NextContinuationToken")
         }
         guard self.tokens.insert(Array(token.utf8)).inserted else {
-            throw self.invalid("a continuation token repeats")
+            throw self.invalidListingError("a continuation token repeats")
         }
         return token
     }
 
-    private func invalid(_ reason: String) -> BucketError {
+    private func invalidListingError(_ reason: String) -> BucketError {
         BucketError(
             "InvalidListing",
             "The S3 endpoint at \(self.endpoint) returned an invalid listing: \(reason). "
@@ -89,10 +89,10 @@ struct S3Listing {
     }
 }
 
-extension XMLText {
+extension XMLFragment {
     /// The text of an element in lowercase, without the whitespace around it.
     fileprivate func normalizedText(_ name: String) -> String? {
-        self.text(name).map {
+        self.elementText(named: name).map {
             $0.split(whereSeparator: \.isWhitespace).joined(separator: " ").lowercased()
         }
     }

@@ -7,12 +7,12 @@ import Synchronization
 /// Deleting a file of a few megabytes takes milliseconds. A log retained through a day-long region
 /// outage releases thousands of them at once.
 final class BackgroundFileDeleter: Sendable {
-    private struct Work {
+    private struct DeletionQueue {
         var paths: [String] = []
         var isRunning = false
     }
 
-    private let work = Mutex(Work())
+    private let work = Mutex(DeletionQueue())
 
     func unlink(_ path: String) {
         let isFirst = self.work.withLock { work in
@@ -23,17 +23,17 @@ final class BackgroundFileDeleter: Sendable {
         guard isFirst else { return }
         var thread = pthread_t()
         let context = Unmanaged.passRetained(self)
-        let status = atoll_start_thread(&thread, { BackgroundFileDeleter.run($0) }, context.toOpaque())
-        if status == 0 { pthread_detach(thread) } else { BackgroundFileDeleter.run(context.toOpaque()) }
+        let status = atoll_start_thread(&thread, { BackgroundFileDeleter.threadMain($0) }, context.toOpaque())
+        if status == 0 { pthread_detach(thread) } else { BackgroundFileDeleter.threadMain(context.toOpaque()) }
     }
 
-    private static func run(_ context: UnsafeMutableRawPointer?) {
+    private static func threadMain(_ context: UnsafeMutableRawPointer?) {
         guard let context else { return }
         let deleter = Unmanaged<BackgroundFileDeleter>.fromOpaque(context).takeRetainedValue()
-        while let path = deleter.next() { Glibc.unlink(path) }
+        while let path = deleter.dequeuePath() { Glibc.unlink(path) }
     }
 
-    private func next() -> String? {
+    private func dequeuePath() -> String? {
         self.work.withLock { work in
             if work.paths.isEmpty { work.isRunning = false }
             return work.paths.popLast()

@@ -14,14 +14,14 @@ final class BackgroundRocksCall: Sendable {
         self.call = call
         var thread = pthread_t()
         let context = Unmanaged.passUnretained(self).toOpaque()
-        guard atoll_start_thread(&thread, { BackgroundRocksCall.run($0) }, context) == 0 else {
+        guard atoll_start_thread(&thread, { BackgroundRocksCall.threadMain($0) }, context) == 0 else {
             self.result.withLock { $0 = .failure(.io("cannot create a thread")) }
             return
         }
         self.thread.withLock { [thread] in $0 = thread }
     }
 
-    private static func run(_ context: UnsafeMutableRawPointer?) {
+    private static func threadMain(_ context: UnsafeMutableRawPointer?) {
         guard let context else { return }
         let own = Unmanaged<BackgroundRocksCall>.fromOpaque(context).takeUnretainedValue()
         let result = Result(catching: own.call)

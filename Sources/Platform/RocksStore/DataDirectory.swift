@@ -17,7 +17,7 @@ enum DataDirectory {
     }
 
     /// The names in a directory, sorted; empty when there is none.
-    static func entries(_ path: String) throws(StoreError) -> [String] {
+    static func listEntries(_ path: String) throws(StoreError) -> [String] {
         guard let directory = opendir(path) else {
             if errno == ENOENT { return [] }
             if errno == ENOTDIR { throw .corrupt("\(path) is not a directory") }
@@ -34,7 +34,7 @@ enum DataDirectory {
         return names.sorted()
     }
 
-    static func read(_ path: String) throws(StoreError) -> [UInt8] {
+    static func readFile(_ path: String) throws(StoreError) -> [UInt8] {
         let descriptor = open(path, O_RDONLY | O_CLOEXEC)
         if descriptor < 0 { throw StoreError(errno: errno, "open \(path)") }
         defer { Glibc.close(descriptor) }
@@ -49,7 +49,7 @@ enum DataDirectory {
     }
 
     /// Replaces a file so that a crash leaves the old or the new content, never a mixture.
-    static func replace(_ path: String, _ bytes: [UInt8]) throws(StoreError) {
+    static func writeAtomically(_ path: String, contents bytes: [UInt8]) throws(StoreError) {
         let temporary = path + ".new"
         let descriptor = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o644)
         if descriptor < 0 { throw StoreError(errno: errno, "write \(temporary)") }

@@ -52,7 +52,7 @@ public final class Format1Database {
     }
 
     /// The process that has the database in a data directory open for writing, if there is one.
-    public static func writer(of path: String) -> Int32? { DataDirectory.lockHolder(path + "/db") }
+    public static func lockHolderPID(of path: String) -> Int32? { DataDirectory.lockHolder(path + "/db") }
 
     private func takeLock() throws(StoreError) {
         self.lock = open(self.path + "/db/LOCK", O_RDONLY | O_CLOEXEC)
@@ -66,7 +66,7 @@ public final class Format1Database {
     }
 
     /// Returns the records in `from..<to` in key order, stopping once they exceed `bytesMax`.
-    public func page(_ space: KeySpace, from: [UInt8], to: [UInt8], bytesMax: Int)
+    public func readPage(_ space: KeySpace, from: [UInt8], to: [UInt8], bytesMax: Int)
         throws(StoreError) -> [(key: [UInt8], value: [UInt8])]
     {
         let options = rocksdb_readoptions_create()

@@ -17,15 +17,15 @@ struct FreeSpaceMonitor {
     }
 
     /// Counts a write and, if a check is due, throws `noSpace` when space is low.
-    mutating func admit(_ byteCount: Int) throws(StoreError) {
+    mutating func admitWrite(bytes byteCount: Int) throws(StoreError) {
         self.uncheckedBytes += byteCount
         if self.uncheckedBytes < Self.uncheckedBytesMax { return }
-        try self.require(byteCount)
+        try self.requireFreeSpace(bytes: byteCount)
         self.uncheckedBytes = 0
     }
 
     /// Throws `noSpace` when a write of some bytes would leave too little.
-    func require(_ byteCount: Int) throws(StoreError) {
+    func requireFreeSpace(bytes byteCount: Int) throws(StoreError) {
         if self.bytesMin == 0 { return }
         let (free, size) = try DataDirectory.diskSpace(self.path)
         // Reserve at most half of a small disk.

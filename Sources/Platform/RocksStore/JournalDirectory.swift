@@ -60,7 +60,7 @@ public final class JournalDirectory: SegmentFiles {
         return "\(self.path)/\(zeros)\(digits).log"
     }
 
-    private func descriptor(_ number: UInt64) throws(StoreError) -> Int32 {
+    private func fileDescriptor(forSegment number: UInt64) throws(StoreError) -> Int32 {
         if let file = self.open.last(where: { $0.number == number }) { return file.descriptor }
         let name = self.filePath(number)
         let descriptor = Glibc.open(name, O_RDWR | O_CLOEXEC)
@@ -82,7 +82,7 @@ public final class JournalDirectory: SegmentFiles {
 
     public func list() throws(StoreError) -> [UInt64] {
         var numbers: [UInt64] = []
-        for name in try DataDirectory.entries(self.path) {
+        for name in try DataDirectory.listEntries(self.path) {
             if name.hasSuffix(".log"), let number = UInt64(name.dropLast(4)) {
                 numbers.append(number)
             } else {
@@ -94,7 +94,7 @@ public final class JournalDirectory: SegmentFiles {
     }
 
     public func create(_ number: UInt64, bytes: Int) throws(StoreError) {
-        try self.space.require(bytes)
+        try self.space.requireFreeSpace(bytes: bytes)
         self.closeDescriptor(number)
         let name = self.filePath(number)
         if let spare = self.spares.popLast(), rename(spare, name) != 0 {
@@ -124,7 +124,7 @@ public final class JournalDirectory: SegmentFiles {
         _ bytes: UnsafeRawBufferPointer
     ) throws(StoreError) {
         if self.fault != DiskFault() { try self.fault.apply(toWriteOf: self.filePath(number)) }
-        try self.space.admit(bytes.count)
+        try self.space.admitWrite(bytes: bytes.count)
         let end = offset + bytes.count
         guard let newest, newest.number == number, end > newest.end else {
             return try self.writeFully(number, at: offset, bytes)
@@ -132,10 +132,10 @@ public final class JournalDirectory: SegmentFiles {
         // The kernel reads a page before it writes a part of it, which can take tenths of a second
         // on a busy disk. The first write to a page therefore fills it with zeros to its end.
         let padded = (end + Self.pageBytes - 1) / Self.pageBytes * Self.pageBytes
-        let descriptor = try self.descriptor(number)
+        let descriptor = try self.fileDescriptor(forSegment: number)
         try Self.zeroPage.withUnsafeBufferPointer { (page) throws(StoreError) in
             let zeros = UnsafeRawBufferPointer(start: page.baseAddress, count: padded - end)
-            let written = Self.writeBoth(bytes, zeros, to: descriptor, at: offset)
+            let written = Self.writeVectored(bytes, zeros, to: descriptor, at: offset)
             if written == padded - offset { return }
             // After a short or failed write, `writeFully` completes it or reports the error.
             try self.writeFully(number, at: offset, bytes)
@@ -145,7 +145,7 @@ public final class JournalDirectory: SegmentFiles {
     }
 
     /// Writes two buffers with one system call, and returns the result of `pwritev`.
-    private static func writeBoth(
+    private static func writeVectored(
         _ first: UnsafeRawBufferPointer,
         _ second: UnsafeRawBufferPointer,
         to descriptor: Int32,
@@ -161,7 +161,7 @@ public final class JournalDirectory: SegmentFiles {
     private func writeFully(_ number: UInt64, at offset: Int, _ bytes: UnsafeRawBufferPointer)
         throws(StoreError)
     {
-        let descriptor = try self.descriptor(number)
+        let descriptor = try self.fileDescriptor(forSegment: number)
         var written = 0
         while written < bytes.count {
             let count = pwrite(
@@ -179,10 +179,10 @@ public final class JournalDirectory: SegmentFiles {
     }
 
     /// Writes and removes a small file beside the segments, under the same conditions.
-    public func testWrite() throws(StoreError) {
+    public func probeWritability() throws(StoreError) {
         let name = "\(self.path)/probe"
         try self.fault.apply(toWriteOf: name)
-        try self.space.require(Self.pageBytes)
+        try self.space.requireFreeSpace(bytes: Self.pageBytes)
         let descriptor = Glibc.open(name, O_WRONLY | O_CREAT | O_CLOEXEC, 0o644)
         if descriptor < 0 { throw StoreError(errno: errno, "make \(name)") }
         defer {
@@ -197,13 +197,13 @@ public final class JournalDirectory: SegmentFiles {
     }
 
     public func sync(_ number: UInt64) throws(StoreError) {
-        if fdatasync(try self.descriptor(number)) != 0 {
+        if fdatasync(try self.fileDescriptor(forSegment: number)) != 0 {
             throw StoreError(errno: errno, "sync \(self.filePath(number))")
         }
     }
 
     public func read(_ number: UInt64, at offset: Int, count: Int) throws(StoreError) -> [UInt8] {
-        let descriptor = try self.descriptor(number)
+        let descriptor = try self.fileDescriptor(forSegment: number)
         var state = stat()
         guard fstat(descriptor, &state) == 0 else {
             throw StoreError(errno: errno, "stat \(self.filePath(number))")
@@ -238,7 +238,7 @@ public final class JournalDirectory: SegmentFiles {
         self.deleter.unlink(name)
     }
 
-    public func trimSpares(to count: Int) {
+    public func trimSpareFiles(to count: Int) {
         while self.spares.count > count {
             self.deleter.unlink(self.spares.removeLast())
         }

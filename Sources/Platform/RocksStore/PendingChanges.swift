@@ -4,7 +4,7 @@ import PartitionStore
 struct PendingChanges {
     enum Change {
         /// A nil value deletes the key.
-        case set(StoreSpace, key: [UInt8], value: [UInt8]?)
+        case set(StoreKeyspace, key: [UInt8], value: [UInt8]?)
         case deleteRange(StoredKey, StoredKey)
     }
 
@@ -12,12 +12,12 @@ struct PendingChanges {
     private(set) var byteCount = 0
     private(set) var hasRanges = false
 
-    mutating func set(_ space: StoreSpace, _ key: consuming [UInt8], _ value: consuming [UInt8]?) {
+    mutating func set(_ space: StoreKeyspace, _ key: consuming [UInt8], _ value: consuming [UInt8]?) {
         self.byteCount += key.count + (value?.count ?? 0) + 1
         self.changes.append(.set(space, key: key, value: value))
     }
 
-    mutating func deleteRange(_ space: StoreSpace, _ from: [UInt8], _ to: [UInt8]) {
+    mutating func deleteRange(_ space: StoreKeyspace, _ from: [UInt8], _ to: [UInt8]) {
         // RocksDB rejects the whole batch if one range is reversed.
         guard from.lexicographicallyPrecedes(to) else { return }
         self.changes.append(.deleteRange(StoredKey(space, from), StoredKey(space, to)))

@@ -51,7 +51,7 @@ final class RocksBatch {
     }
 
     /// Records the turn that the database reflects once this batch is written.
-    func setTurn(_ turn: UInt64) {
+    func putCommitNumber(_ turn: UInt64) {
         self.put(.turn, withUnsafeBytes(of: turn.littleEndian) { Array($0) })
     }
 }

@@ -23,17 +23,17 @@ public final class RocksCheckpoint: ReadableStore {
     private let options: RocksOptions
     private let database: OpaquePointer
     private let keys: Keychain?
-    private var values: SealedValues?
+    private var values: StoredValueEncryptor?
 
     public init(_ path: String, keys: Keychain? = nil) throws(StoreError) {
-        try DatabaseCipher.check(path, keys)
+        try DatabaseCipher.checkEncryptionMatches(path, keys: keys)
         self.keys = keys
         let options = try RocksOptions(RocksSettings(keys: keys), create: false)
         let opened = try callRocksDB { rocksdb_open_for_read_only(options.all, path, 0, $0) }
         guard let opened else { throw .io("\(path): RocksDB returned no database") }
         self.options = options
         self.database = opened
-        self.values = try SealedValues(of: opened, keys)
+        self.values = try StoredValueEncryptor(of: opened, keys)
     }
 
     deinit { rocksdb_close(self.database) }
@@ -42,7 +42,7 @@ public final class RocksCheckpoint: ReadableStore {
     ///
     /// The checkpoint would otherwise pin other tables' data on disk. Level-0 files and partly
     /// overlapping files remain.
-    public static func prune(_ path: String, to partitions: [PartitionID], keys: Keychain? = nil)
+    public static func pruneFiles(at path: String, keeping partitions: [PartitionID], keys: Keychain? = nil)
         throws(StoreError)
     {
         let options = try RocksOptions(RocksSettings(keys: keys), create: false)
@@ -50,8 +50,8 @@ public final class RocksCheckpoint: ReadableStore {
         let database = try callRocksDB { rocksdb_open(options.all, path, $0) }
         defer { withExtendedLifetime(options) { rocksdb_close(database) } }
         let kept = partitions.sorted()
-        let starts = [[]] + kept.map(PartitionKeys.end)
-        let ends = kept.map { StoredKey(.item, PartitionKeys.prefix($0)).bytes } + [[0xFF]]
+        let starts = [[]] + kept.map(PartitionStoreKeys.upperBound)
+        let ends = kept.map { StoredKey(.item, PartitionStoreKeys.prefix($0)).bytes } + [[0xFF]]
         for (start, end) in zip(starts, ends) {
             try StoredKey(.item, start).bytes.withUnsafeChars { (start) throws(StoreError) in
                 try end.withUnsafeChars { (end) throws(StoreError) in
@@ -73,16 +73,16 @@ public final class RocksCheckpoint: ReadableStore {
     /// Copies the items and metadata of some partitions to a new database at `path/db`.
     ///
     /// - Returns: false, without writing, if they exceed `bytesMax`.
-    public func extract(
+    public func copyPartitions(
         _ partitions: [PartitionID],
         bytesMax: Int,
         to path: String
     ) throws(StoreError) -> Bool {
         var records: [(key: StoredKey, value: [UInt8])] = []
         var bytes = 0
-        for space in [StoreSpace.meta, .item] {
+        for space in [StoreKeyspace.meta, .item] {
             for partition in partitions.sorted() where bytes <= bytesMax {
-                let (start, end) = (PartitionKeys.prefix(partition), PartitionKeys.end(partition))
+                let (start, end) = (PartitionStoreKeys.prefix(partition), PartitionStoreKeys.upperBound(of: partition))
                 try self.scan(space, from: start, to: end, reverse: false) { key, value in
                     records.append((StoredKey(space, Array(key)), Array(value)))
                     bytes += key.count + value.count
@@ -99,7 +99,7 @@ public final class RocksCheckpoint: ReadableStore {
         return true
     }
 
-    public func get(_ space: StoreSpace, _ key: [UInt8]) throws(StoreError) -> [UInt8]? {
+    public func get(_ space: StoreKeyspace, _ key: [UInt8]) throws(StoreError) -> [UInt8]? {
         var found: [UInt8]?
         try self.scan(space, from: key, to: key + [0], reverse: false) { _, value in
             found = Array(value)
@@ -109,7 +109,7 @@ public final class RocksCheckpoint: ReadableStore {
     }
 
     public func scan(
-        _ space: StoreSpace,
+        _ space: StoreKeyspace,
         from: [UInt8],
         to: [UInt8]?,
         reverse: Bool,
@@ -119,6 +119,6 @@ public final class RocksCheckpoint: ReadableStore {
         defer { rocksdb_readoptions_destroy(options) }
         let upper = to.map { StoredKey(space, $0).bytes } ?? [space.rawValue + 1]
         let keys = (lower: StoredKey(space, from).bytes, upper: upper)
-        try iterate(self.database, options, keys, nil, self.values, reverse: reverse, visit)
+        try scanKeyRange(self.database, options: options, keys: keys, overlay: nil, encryptor: self.values, reverse: reverse, visit)
     }
 }

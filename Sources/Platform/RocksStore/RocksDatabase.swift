@@ -9,33 +9,33 @@ final class RocksDatabase {
     let options: RocksOptions
     let pointer: OpaquePointer
     /// The per-value encryption, or nil if values are stored unchanged.
-    private(set) var values: SealedValues?
+    private(set) var values: StoredValueEncryptor?
     private var compaction: BackgroundRocksCall?
     private(set) var checkpoint: BackgroundRocksCall?
 
     init(_ path: String, _ settings: RocksSettings, create: Bool) throws(StoreError) {
         let options = try RocksOptions(settings, create: create)
         let directory = "\(path)/db"
-        try DatabaseCipher.check(directory, settings.keys)
+        try DatabaseCipher.checkEncryptionMatches(directory, keys: settings.keys)
         let opened: OpaquePointer?
         do throws(StoreError) {
             opened = try callRocksDB { rocksdb_open(options.all, directory, $0) }
         } catch {
-            throw Self.openError(error, path: path, directory: directory)
+            throw Self.annotateOpenError(error, path: path, directory: directory)
         }
         guard let opened else { throw .io("\(directory): RocksDB returned no database") }
         Self.lowerCompactionPriority()
         self.options = options
         self.pointer = opened
-        self.values = try SealedValues(of: opened, settings.keys)
+        self.values = try StoredValueEncryptor(of: opened, settings.keys)
         if create, self.values == nil, let keys = settings.keys {
-            self.values = try SealedValues(beginning: self, keys)
+            self.values = try StoredValueEncryptor(beginning: self, keys)
         }
     }
 
     deinit {
         self.checkpoint?.wait()
-        self.resume()
+        self.resumeAfterError()
         // Flush first: cancelling flushes only the active memtable and would skip one that a
         // compaction has just made immutable. If the flush fails, the journal still has the data.
         try? self.flush(waits: true)
@@ -46,7 +46,7 @@ final class RocksDatabase {
 
     /// Returns a value in its stored form, encrypted if configured.
     func encodeValue(_ value: [UInt8], at key: StoredKey) -> [UInt8] {
-        self.values?.seal(value, at: key) ?? value
+        self.values?.encrypt(value, at: key) ?? value
     }
 
     func writeAndFlush(_ batch: RocksBatch) throws(StoreError) {
@@ -65,7 +65,7 @@ final class RocksDatabase {
     }
 
     /// Retries a failed flush or compaction; returns at once if there was none.
-    func resume() { atoll_resume(UnsafeMutableRawPointer(self.pointer)) }
+    func resumeAfterError() { atoll_resume(UnsafeMutableRawPointer(self.pointer)) }
 
     /// Starts a full compaction in the background; returns false if one is already running.
     func beginCompaction() -> Bool {
@@ -127,7 +127,7 @@ final class RocksDatabase {
     }
 
     /// Adds recovery advice to an error from opening the database.
-    private static func openError(
+    private static func annotateOpenError(
         _ error: StoreError,
         path: String,
         directory: String

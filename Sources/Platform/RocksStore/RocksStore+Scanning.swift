@@ -3,7 +3,7 @@ public import PartitionStore
 
 extension RocksStore {
     public func scan(
-        _ space: StoreSpace,
+        _ space: StoreKeyspace,
         from: [UInt8],
         to: [UInt8]?,
         reverse: Bool,
@@ -32,7 +32,7 @@ extension RocksStore {
 
     public func scan(
         snapshot: SnapshotID,
-        _ space: StoreSpace,
+        _ space: StoreKeyspace,
         from: [UInt8],
         to: [UInt8]?,
         reverse: Bool,
@@ -54,14 +54,14 @@ extension RocksStore {
     /// merge in.
     ///
     /// Rows remain only while RocksDB rejects writes, as on a full disk.
-    private func dirtyRowsAfterWriteBack() -> [RowCache.Change] {
+    private func dirtyRowsAfterWriteBack() -> [RowCache.DirtyRow] {
         try? self.writeBackIfDirty()
         return self.cache.hasChanges ? self.cache.changes : []
     }
 
     private func scan(
         _ snapshot: RocksSnapshot?,
-        _ space: StoreSpace,
+        _ space: StoreKeyspace,
         from: [UInt8],
         to: [UInt8]?,
         reverse: Bool,
@@ -82,7 +82,7 @@ extension RocksStore {
         }
         let overlay = dirtyRows.isEmpty ? nil : DirtyRowOverlay(dirtyRows, over: database, lower, upper)
         let keys = (lower: lower, upper: upper)
-        try iterate(database.pointer, options, keys, overlay, database.values, reverse: reverse) {
+        try scanKeyRange(database.pointer, options: options, keys: keys, overlay: overlay, encryptor: database.values, reverse: reverse) {
             self.bytesRead &+= UInt64($1.count)
             return visit($0, $1)
         }
@@ -93,7 +93,7 @@ extension RocksStore {
 struct RocksSnapshot {
     let id: SnapshotID
     let view: OpaquePointer
-    let dirtyRows: [RowCache.Change]
+    let dirtyRows: [RowCache.DirtyRow]
 }
 
 /// Merges dirty rows over a RocksDB iterator.
@@ -102,7 +102,7 @@ final class DirtyRowOverlay {
 
     /// Keeps only the rows within the bounds, because the iterator does not apply its bounds to
     /// them.
-    init(_ dirtyRows: [RowCache.Change], over database: RocksDatabase, _ lower: [UInt8], _ upper: [UInt8]) {
+    init(_ dirtyRows: [RowCache.DirtyRow], over database: RocksDatabase, _ lower: [UInt8], _ upper: [UInt8]) {
         for (key, value) in dirtyRows
         where !key.bytes.lexicographicallyPrecedes(lower)
             && key.bytes.lexicographicallyPrecedes(upper)
@@ -129,18 +129,18 @@ final class DirtyRowOverlay {
     deinit { rocksdb_writebatch_wi_destroy(self.changes) }
 
     /// Returns a merging iterator that takes ownership of `stored`.
-    func iterator(over stored: OpaquePointer?) -> OpaquePointer? {
+    func makeMergingIterator(over stored: OpaquePointer?) -> OpaquePointer? {
         rocksdb_writebatch_wi_create_iterator_with_base(self.changes, stored)
     }
 }
 
 /// Visits the records between two stored keys, with the overlay taking precedence.
-func iterate(
+func scanKeyRange(
     _ database: OpaquePointer,
-    _ options: OpaquePointer?,
-    _ keys: (lower: [UInt8], upper: [UInt8]),
-    _ overlay: DirtyRowOverlay?,
-    _ values: SealedValues?,
+    options: OpaquePointer?,
+    keys: (lower: [UInt8], upper: [UInt8]),
+    overlay: DirtyRowOverlay?,
+    encryptor values: StoredValueEncryptor?,
     reverse: Bool,
     _ visit: (UnsafeRawBufferPointer, UnsafeRawBufferPointer) -> Bool
 ) throws(StoreError) {
@@ -149,7 +149,7 @@ func iterate(
             rocksdb_readoptions_set_iterate_lower_bound(options, lower.baseAddress, lower.count)
             rocksdb_readoptions_set_iterate_upper_bound(options, upper.baseAddress, upper.count)
             let stored = rocksdb_create_iterator(database, options)
-            let iterator = overlay.map { $0.iterator(over: stored) } ?? stored
+            let iterator = overlay.map { $0.makeMergingIterator(over: stored) } ?? stored
             // The overlay must outlive the iterator that reads it.
             defer { withExtendedLifetime(overlay) { rocksdb_iter_destroy(iterator) } }
             if reverse {
@@ -165,7 +165,7 @@ func iterate(
 
 private func visitEntries(
     _ iterator: OpaquePointer?,
-    _ values: SealedValues?,
+    _ values: StoredValueEncryptor?,
     reverse: Bool,
     _ visit: (UnsafeRawBufferPointer, UnsafeRawBufferPointer) -> Bool
 ) throws(StoreError) {
@@ -180,7 +180,7 @@ private func visitEntries(
         let key = UnsafeRawBufferPointer(rebasing: storedKey[1...])
         let shouldContinue =
             if let values {
-                try values.open(value, at: storedKey).withUnsafeBytes { visit(key, $0) }
+                try values.decrypt(value, at: storedKey).withUnsafeBytes { visit(key, $0) }
             } else {
                 visit(key, value)
             }

@@ -7,7 +7,7 @@ public import PartitionStore
 /// 1. The pending batch, invisible to reads until ``commit(turn:)``.
 /// 2. The ``RowCache``, which absorbs repeated writes to hot keys.
 /// 3. A memtable, which receives all dirty rows and the turn number in one batch.
-/// 4. An SST file, after a flush. ``flushedTurn()`` then covers the write.
+/// 4. An SST file, after a flush. ``lastFlushedCommit()`` then covers the write.
 ///
 /// Memtables flush in order, so a crash leaves the exact state at the end of some turn. The journal
 /// replays the rest. The store is not thread-safe.
@@ -49,8 +49,8 @@ public final class RocksStore: ItemStore {
         create: Bool,
         settings: RocksSettings? = nil
     ) throws(StoreError) {
-        let settings = settings ?? .staggered(identity.node)
-        var record = try IdentityRecord.validateOrCreate(path, identity, create: create)
+        let settings = settings ?? .withJitteredMemtable(for: identity.node)
+        var record = try StoreIdentityFile.validateOrCreate(path, identity, create: create)
         let mayCreate = record.stage == .creating
         guard let writes = rocksdb_writeoptions_create(), let reads = rocksdb_readoptions_create(),
             let flushed = rocksdb_readoptions_create()
@@ -95,20 +95,20 @@ public final class RocksStore: ItemStore {
 
     // MARK: Reading
 
-    public func get(_ space: StoreSpace, _ key: [UInt8]) throws(StoreError) -> [UInt8]? {
+    public func get(_ space: StoreKeyspace, _ key: [UInt8]) throws(StoreError) -> [UInt8]? {
         let value = try self.readThroughCache(space, key)
         self.bytesRead &+= UInt64(value?.count ?? 0)
         return value
     }
 
-    private func readThroughCache(_ space: StoreSpace, _ key: [UInt8]) throws(StoreError) -> [UInt8]? {
-        if let value = self.cache.value(space, key) { return value }
+    private func readThroughCache(_ space: StoreKeyspace, _ key: [UInt8]) throws(StoreError) -> [UInt8]? {
+        if let value = self.cache.cachedValue(space, key: key) { return value }
         let database = try self.requireDatabase()
         let stored = StoredKey(space, key)
-        guard var value = try stored.value(in: database.pointer, self.pointReads) else {
+        guard var value = try stored.readRawValue(in: database.pointer, options: self.pointReads) else {
             return nil
         }
-        if let values = database.values { value = try values.open(value, at: stored) }
+        if let values = database.values { value = try values.decrypt(value, at: stored) }
         self.cache.insertClean(space, key, as: stored, value)
         return value
     }
@@ -117,26 +117,26 @@ public final class RocksStore: ItemStore {
 
     public var pendingBytes: Int { self.pending.byteCount }
 
-    public func put(_ space: StoreSpace, _ key: consuming [UInt8], _ value: consuming [UInt8]) {
+    public func put(_ space: StoreKeyspace, _ key: consuming [UInt8], _ value: consuming [UInt8]) {
         self.pending.set(space, key, value)
     }
 
-    public func delete(_ space: StoreSpace, _ key: [UInt8]) { self.pending.set(space, key, nil) }
+    public func delete(_ space: StoreKeyspace, _ key: [UInt8]) { self.pending.set(space, key, nil) }
 
-    public func deleteRange(_ space: StoreSpace, from: [UInt8], to: [UInt8]) {
+    public func deleteRange(_ space: StoreKeyspace, from: [UInt8], to: [UInt8]) {
         self.pending.deleteRange(space, from, to)
     }
 
-    /// Makes the pending batch visible to reads; it is on disk once ``flushedTurn()`` reaches
+    /// Makes the pending batch visible to reads; it is on disk once ``lastFlushedCommit()`` reaches
     /// `turn`.
     ///
     /// A commit can fail while RocksDB cannot flush, as on a full disk. No change is lost, and the
-    /// caller may call ``resume()`` and retry.
+    /// caller may call ``resumeAfterError()`` and retry.
     public func commit(turn: UInt64) throws(StoreError) {
         if self.deletedBytes > 0 { self.bytesSinceDeletion += self.pending.byteCount }
         if self.pending.hasRanges {
             try self.writeBackIfDirty()
-            try self.writePending(turn: turn)
+            try self.writePendingBatch(turn: turn)
             self.cache.evictClean()
         } else {
             for case .set(let space, let key, let value) in self.pending.changes {
@@ -156,7 +156,7 @@ public final class RocksStore: ItemStore {
 
     /// Writes the pending batch directly to RocksDB, because the row cache cannot hold range
     /// deletions.
-    private func writePending(turn: UInt64) throws(StoreError) {
+    private func writePendingBatch(turn: UInt64) throws(StoreError) {
         let database = try self.requireDatabase()
         self.batch.clear()
         for change in self.pending.changes {
@@ -174,10 +174,10 @@ public final class RocksStore: ItemStore {
 
     /// Writes the cache's dirty rows, if any, to RocksDB.
     func writeBackIfDirty() throws(StoreError) {
-        if self.cache.hasChanges { try self.writeBack() }
+        if self.cache.hasChanges { try self.writeBackDirtyRows() }
     }
 
-    private func writeBack() throws(StoreError) {
+    private func writeBackDirtyRows() throws(StoreError) {
         let database = try self.requireDatabase()
         self.batch.clear()
         for (key, value) in self.cache.changes { self.addToBatch(key, value, for: database) }
@@ -192,14 +192,14 @@ public final class RocksStore: ItemStore {
 
     private func writeBatch(turn: UInt64) throws(StoreError) {
         let database = try self.requireDatabase()
-        self.batch.setTurn(turn)
+        self.batch.putCommitNumber(turn)
         try callRocksDB { rocksdb_write(database.pointer, self.writeOptions, self.batch.pointer, $0) }
     }
 
     // MARK: On disk
 
-    public func flushedTurn() throws(StoreError) -> UInt64 {
-        let bytes = try StoredKey.turn.value(in: self.requireDatabase().pointer, self.flushedReads)
+    public func lastFlushedCommit() throws(StoreError) -> UInt64 {
+        let bytes = try StoredKey.turn.readRawValue(in: self.requireDatabase().pointer, options: self.flushedReads)
         guard let bytes, bytes.count == 8 else { return 0 }
         return bytes.withUnsafeBytes {
             UInt64(littleEndian: $0.loadUnaligned(fromByteOffset: 0, as: UInt64.self))
@@ -210,9 +210,9 @@ public final class RocksStore: ItemStore {
 
     /// Writes the dirty rows and memtables to SST files.
     ///
-    /// The turn number is written even if no row changed, so that ``flushedTurn()`` advances.
+    /// The turn number is written even if no row changed, so that ``lastFlushedCommit()`` advances.
     public func flush(waits: Bool) throws(StoreError) {
-        if self.turn > 0 { try self.writeBack() }
+        if self.turn > 0 { try self.writeBackDirtyRows() }
         try self.requireDatabase().flush(waits: waits)
     }
 
@@ -220,7 +220,7 @@ public final class RocksStore: ItemStore {
     ///
     /// It blocks while it flushes the memtables, and returns at once if there was no error. RocksDB
     /// recovers from a full disk without this call.
-    public func resume() { self.database?.resume() }
+    public func resumeAfterError() { self.database?.resumeAfterError() }
 
     /// RocksDB's memory usage.
     public var memoryUsage: StoreMemory {

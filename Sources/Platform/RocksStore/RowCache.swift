@@ -9,7 +9,7 @@ import Primitives
 /// loop. All clean rows are evicted together once they exceed their limit.
 struct RowCache {
     /// A committed change that RocksDB does not have yet; a nil value deletes the key.
-    typealias Change = (key: StoredKey, value: [UInt8]?)
+    typealias DirtyRow = (key: StoredKey, value: [UInt8]?)
 
     private struct Row {
         let key: StoredKey
@@ -45,32 +45,32 @@ struct RowCache {
     var isFull: Bool { self.dirtyBytes > Self.bytesMax }
 
     /// The dirty rows in key order, which is the cheapest order to insert into a memtable.
-    var changes: [Change] {
+    var changes: [DirtyRow] {
         self.dirty.sorted { self.rows[$0].key < self.rows[$1].key }
             .map { (self.rows[$0].key, self.rows[$0].value) }
     }
 
     /// Returns nil for a key that is not cached, and `.some(nil)` for one that was deleted.
-    func value(_ space: StoreSpace, _ key: [UInt8]) -> [UInt8]?? {
-        guard let row = self.find(space, key, self.hash(space, key)) else { return nil }
+    func cachedValue(_ space: StoreKeyspace, key: [UInt8]) -> [UInt8]?? {
+        guard let row = self.findRow(space, key: key, hash: self.hashKey(space, key)) else { return nil }
         return .some(self.rows[row].value)
     }
 
     /// Caches the value that RocksDB returned for a key that is not cached.
-    mutating func insertClean(_ space: StoreSpace, _ key: [UInt8], as stored: StoredKey, _ value: [UInt8]) {
+    mutating func insertClean(_ space: StoreKeyspace, _ key: [UInt8], as stored: StoredKey, _ value: [UInt8]) {
         guard value.count <= Self.readBytesMax else { return }
         let bytes = Self.rowBytes + key.count + value.count
-        self.add(Row(key: stored, hash: self.hash(space, key), value: value, byteCount: bytes))
+        self.addRow(Row(key: stored, hash: self.hashKey(space, key), value: value, byteCount: bytes))
         self.cleanBytes += bytes
         if self.cleanBytes > Self.bytesMax { self.evictClean() }
     }
 
     /// Records a committed change; a nil value deletes the key.
-    mutating func set(_ space: StoreSpace, _ key: [UInt8], _ value: [UInt8]?) {
-        let hash = self.hash(space, key)
+    mutating func set(_ space: StoreKeyspace, _ key: [UInt8], _ value: [UInt8]?) {
+        let hash = self.hashKey(space, key)
         let row =
-            self.find(space, key, hash)
-            ?? self.add(Row(key: StoredKey(space, key), hash: hash, value: nil, byteCount: 0))
+            self.findRow(space, key: key, hash: hash)
+            ?? self.addRow(Row(key: StoredKey(space, key), hash: hash, value: nil, byteCount: 0))
         let bytes = Self.rowBytes + key.count + (value?.count ?? 0)
         if self.rows[row].isDirty {
             self.dirtyBytes -= self.rows[row].byteCount
@@ -100,16 +100,16 @@ struct RowCache {
         self.rows = self.dirty.map { self.rows[$0] }
         self.dirty = Array(self.rows.indices)
         self.cleanBytes = 0
-        self.rebuildSlots()
+        self.rebuildHashTable()
     }
 
     // MARK: The hash table
 
-    private func hash(_ space: StoreSpace, _ key: [UInt8]) -> UInt64 {
+    private func hashKey(_ space: StoreKeyspace, _ key: [UInt8]) -> UInt64 {
         XXHash64.hash(key, seed: self.seed &+ UInt64(space.rawValue))
     }
 
-    private func find(_ space: StoreSpace, _ key: [UInt8], _ hash: UInt64) -> Int? {
+    private func findRow(_ space: StoreKeyspace, key: [UInt8], hash: UInt64) -> Int? {
         let mask = self.slots.count - 1
         var slot = Int(truncatingIfNeeded: hash) & mask
         while self.slots[slot] != Self.freeSlot {
@@ -122,25 +122,25 @@ struct RowCache {
 
     /// Adds a row whose key is not cached, and returns its position.
     @discardableResult
-    private mutating func add(_ row: consuming Row) -> Int {
+    private mutating func addRow(_ row: consuming Row) -> Int {
         let position = self.rows.count
         self.rows.append(row)
         if 2 * self.rows.count > self.slots.count {
-            self.rebuildSlots()
+            self.rebuildHashTable()
         } else {
-            self.link(position)
+            self.insertIntoHashTable(position)
         }
         return position
     }
 
-    private mutating func rebuildSlots() {
+    private mutating func rebuildHashTable() {
         var count = Self.slotsMin
         while count < 3 * self.rows.count { count *= 2 }
         self.slots = [Int32](repeating: Self.freeSlot, count: count)
-        for row in self.rows.indices { self.link(row) }
+        for row in self.rows.indices { self.insertIntoHashTable(row) }
     }
 
-    private mutating func link(_ row: Int) {
+    private mutating func insertIntoHashTable(_ row: Int) {
         let mask = self.slots.count - 1
         var slot = Int(truncatingIfNeeded: self.rows[row].hash) & mask
         while self.slots[slot] != Self.freeSlot { slot = (slot + 1) & mask }

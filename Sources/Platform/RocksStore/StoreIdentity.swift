@@ -30,15 +30,15 @@ public struct StoreIdentity: Equatable, Sendable, CustomStringConvertible {
 
     /// The identity that a data directory carries, or `nil` when it carries none.
     public static func read(from path: String) throws(StoreError) -> StoreIdentity? {
-        try IdentityRecord.read(path)?.identity
+        try StoreIdentityFile.read(path)?.identity
     }
 
     /// Raises a directory's recorded format; call this before writing data in that format.
     ///
     /// - Returns: the recorded format, which may already be newer.
-    public static func raiseFormat(of path: String, to format: UInt16) throws(StoreError) -> UInt16 {
-        guard var record = try IdentityRecord.read(path) else {
-            throw .io("\(path) has no file \(IdentityRecord.fileName)")
+    public static func raiseFormatVersion(of path: String, to format: UInt16) throws(StoreError) -> UInt16 {
+        guard var record = try StoreIdentityFile.read(path) else {
+            throw .io("\(path) has no file \(StoreIdentityFile.fileName)")
         }
         guard record.format < format else { return record.format }
         record.format = format
@@ -48,7 +48,7 @@ public struct StoreIdentity: Equatable, Sendable, CustomStringConvertible {
 
     /// Replaces the membership recorded in an open data directory with its successor.
     public static func updateMembership(_ membership: String, in path: String) throws(StoreError) {
-        guard var record = try IdentityRecord.read(path), record.identity.membership != membership else {
+        guard var record = try StoreIdentityFile.read(path), record.identity.membership != membership else {
             return
         }
         record.identity.membership = membership
@@ -57,32 +57,32 @@ public struct StoreIdentity: Equatable, Sendable, CustomStringConvertible {
 }
 
 /// The identity file: lines of text, the last one a checksum of the lines above.
-struct IdentityRecord: Equatable {
+struct StoreIdentityFile: Equatable {
     static let fileName = "identity"
 
     /// `creating` until the database has been opened once: a `ready` directory without a database
     /// has lost it.
-    enum Stage: String { case creating, ready }
+    enum CreationStage: String { case creating, ready }
 
     var identity: StoreIdentity
-    var stage: Stage
+    var stage: CreationStage
     /// The newest format that the directory may contain, which never decreases.
-    var format = Formats.own.written
+    var format = FormatVersions.own.written
 
-    static func read(_ path: String) throws(StoreError) -> IdentityRecord? {
+    static func read(_ path: String) throws(StoreError) -> StoreIdentityFile? {
         let file = "\(path)/\(self.fileName)"
         guard DataDirectory.exists(file) else {
-            let parts = ["db", "journal", StartCounter.fileName]
+            let parts = ["db", "journal", NodeStartCounter.fileName]
             guard parts.contains(where: { DataDirectory.exists("\(path)/\($0)") }) else {
                 return nil
             }
             throw .corrupt("\(path) is missing the file \(self.fileName); \(rebuildAdvice)")
         }
-        return try self.parse(try DataDirectory.read(file), file)
+        return try self.parse(try DataDirectory.readFile(file), file)
     }
 
     func write(_ path: String) throws(StoreError) {
-        try DataDirectory.replace("\(path)/\(Self.fileName)", self.encoded())
+        try DataDirectory.writeAtomically("\(path)/\(Self.fileName)", contents: self.encoded())
     }
 
     private func encoded() -> [UInt8] {
@@ -99,7 +99,7 @@ struct IdentityRecord: Equatable {
         return Array((text + "checksum \(CRC32.checksum(Array(text.utf8)))\n").utf8)
     }
 
-    private static func parse(_ bytes: [UInt8], _ file: String) throws(StoreError) -> IdentityRecord
+    private static func parse(_ bytes: [UInt8], _ file: String) throws(StoreError) -> StoreIdentityFile
     {
         let text = String(decoding: bytes, as: UTF8.self)
         let lines = text.split(separator: "\n", omittingEmptySubsequences: false)
@@ -109,31 +109,31 @@ struct IdentityRecord: Equatable {
         // Every format ends with a checksum line. Verify it first, so that a corrupt format number
         // is not mistaken for another version of Atoll.
         let summed = lines.dropLast(2)
-        let checksum = value("checksum", lines[lines.count - 2])
+        let checksum = parseField("checksum", in: lines[lines.count - 2])
         let sum = CRC32.checksum(Array((summed.joined(separator: "\n") + "\n").utf8))
         if let checksum, checksum != "\(sum)" {
             throw .corrupt("\(file) is damaged; \(rebuildAdvice)")
         }
         // The format comes first and is read alone: the lines of another one may be different.
-        let format = value("format", lines[1]).flatMap { UInt16($0) }
-        if let format, !Formats.own.reads(Int(format)) {
-            let other = format > Formats.own.newest ? "a newer" : "an older"
+        let format = parseField("format", in: lines[1]).flatMap { UInt16($0) }
+        if let format, !FormatVersions.own.canRead(Int(format)) {
+            let other = format > FormatVersions.own.newest ? "a newer" : "an older"
             throw .io(
                 "\(file) was written by \(other) Atoll (format \(format), this one reads "
-                    + "\(Formats.own.readText)); use that version, or \"atoll up\" to migrate "
+                    + "\(FormatVersions.own.readText)); use that version, or \"atoll up\" to migrate "
                     + "format 1"
             )
         }
         guard let format, lines.count >= 8, lines.last?.isEmpty == true,
-            let cluster = value("cluster", lines[2]),
-            let node = value("node", lines[3]),
-            let incarnation = value("incarnation", lines[4]).flatMap({ UInt32($0) }),
-            let stage = value("stage", lines[5]).flatMap({ Stage(rawValue: String($0)) }),
+            let cluster = parseField("cluster", in: lines[2]),
+            let node = parseField("node", in: lines[3]),
+            let incarnation = parseField("incarnation", in: lines[4]).flatMap({ UInt32($0) }),
+            let stage = parseField("stage", in: lines[5]).flatMap({ CreationStage(rawValue: String($0)) }),
             checksum != nil
         else { throw .corrupt("\(file) is damaged; \(rebuildAdvice)") }
-        let membership = summed.dropFirst(6).map { value("charter", $0) }
+        let membership = summed.dropFirst(6).map { parseField("charter", in: $0) }
         guard !membership.contains(nil) else { throw .corrupt("\(file) is damaged; \(rebuildAdvice)") }
-        return IdentityRecord(
+        return StoreIdentityFile(
             identity: StoreIdentity(
                 cluster: String(cluster),
                 node: String(node),
@@ -145,12 +145,12 @@ struct IdentityRecord: Equatable {
         )
     }
 
-    private static func value(_ name: String, _ line: Substring) -> Substring? {
+    private static func parseField(_ name: String, in line: Substring) -> Substring? {
         line.hasPrefix(name + " ") ? line.dropFirst(name.count + 1) : nil
     }
 }
 
-extension IdentityRecord {
+extension StoreIdentityFile {
     /// Validates a directory's identity before RocksDB opens it, or claims an empty directory.
     ///
     /// - Returns: the current record; RocksDB may create its database only in the `creating` stage.
@@ -158,11 +158,11 @@ extension IdentityRecord {
         _ path: String,
         _ identity: StoreIdentity,
         create: Bool
-    ) throws(StoreError) -> IdentityRecord {
+    ) throws(StoreError) -> StoreIdentityFile {
         precondition(!identity.cluster.contains("\n") && !identity.node.contains("\n"))
         guard let found = try self.read(path) else {
             // Ignore the temporary file of a process that crashed while creating the directory.
-            let entries = try DataDirectory.entries(path).filter { $0 != "identity.new" }
+            let entries = try DataDirectory.listEntries(path).filter { $0 != "identity.new" }
             if let first = entries.first {
                 throw .io(
                     "\(path) holds files that are not Atoll's (\(first) and \(entries.count - 1) "
@@ -173,7 +173,7 @@ extension IdentityRecord {
                 throw .io("\(path) holds no data of \(identity); create it, or correct the path")
             }
             try DataDirectory.create(path)
-            let record = IdentityRecord(identity: identity, stage: .creating)
+            let record = StoreIdentityFile(identity: identity, stage: .creating)
             try record.write(path)
             return record
         }
@@ -187,7 +187,7 @@ extension IdentityRecord {
             throw .corrupt("\(path) has lost its database (db/CURRENT is missing); \(rebuildAdvice)")
         }
         // The host has checked that the new membership succeeds the recorded one.
-        var record = IdentityRecord(identity: identity, stage: found.stage)
+        var record = StoreIdentityFile(identity: identity, stage: found.stage)
         record.format = max(record.format, found.format)
         if record != found { try record.write(path) }
         return record

@@ -6,7 +6,7 @@ import PartitionStore
 struct StoredKey: Comparable {
     let bytes: [UInt8]
 
-    init(_ space: StoreSpace, _ key: [UInt8]) {
+    init(_ space: StoreKeyspace, _ key: [UInt8]) {
         // Fill the array in place, because growing it would cost twice as much.
         self.bytes = [UInt8](unsafeUninitializedCapacity: key.count + 1) { buffer, count in
             let raw = UnsafeMutableRawBufferPointer(buffer)
@@ -27,7 +27,7 @@ struct StoredKey: Comparable {
     static let salt = StoredKey(bytes: [0, 1])
 
     /// Reads this key's raw value, without decrypting it.
-    func value(in database: OpaquePointer, _ options: OpaquePointer?) throws(StoreError) -> [UInt8]?
+    func readRawValue(in database: OpaquePointer, options: OpaquePointer?) throws(StoreError) -> [UInt8]?
     {
         let slice = try self.bytes.withUnsafeChars { (key) throws(StoreError) in
             try callRocksDB { rocksdb_get_pinned(database, options, key.baseAddress, key.count, $0) }
@@ -48,7 +48,7 @@ struct StoredKey: Comparable {
     }
 
     /// Returns whether this equals `StoredKey(space, key)`, without allocating that.
-    func matches(_ space: StoreSpace, _ key: [UInt8]) -> Bool {
+    func matches(_ space: StoreKeyspace, _ key: [UInt8]) -> Bool {
         guard self.bytes.count == key.count + 1, self.bytes[0] == space.rawValue else {
             return false
         }

@@ -11,7 +11,7 @@ public struct SecureStream {
     public mutating func beginTLS(_ context: TLSContext, dials: Bool = false) {
         self.session = TLSSession(context, dials: dials)
         guard let session = self.session else { return self.tcp.abort() }
-        if session.hasOutput { self.tcp.append(session.appendOutput) }
+        if session.hasOutput { self.tcp.appendOutput(session.appendOutput) }
     }
 
     public var isSecure: Bool { self.session != nil }
@@ -19,7 +19,7 @@ public struct SecureStream {
     public var hasPartialInput: Bool { self.session?.hasPartialInput ?? false }
 
     /// Passes on the plaintext of received bytes; returns false if the stream has ended or failed.
-    public func read(_ bytes: UnsafeRawBufferPointer, _ take: (UnsafeRawBufferPointer) -> Void)
+    public func read(_ bytes: UnsafeRawBufferPointer, onPlaintext take: (UnsafeRawBufferPointer) -> Void)
         -> Bool
     {
         guard let session = self.session else {
@@ -27,15 +27,15 @@ public struct SecureStream {
             return true
         }
         let goesOn = session.decrypt(bytes, take)
-        if session.hasOutput { self.tcp.append(session.appendOutput) }
+        if session.hasOutput { self.tcp.appendOutput(session.appendOutput) }
         return goesOn
     }
 
     /// Lets an encoder append to the output.
     public func write(_ fill: (inout [UInt8]) -> Void) {
-        guard let session = self.session else { return self.tcp.append(fill) }
+        guard let session = self.session else { return self.tcp.appendOutput(fill) }
         var isWritten = true
-        self.tcp.append { out in
+        self.tcp.appendOutput { out in
             let start = out.count
             fill(&out)
             isWritten = session.encrypt(&out, from: start)
@@ -45,7 +45,7 @@ public struct SecureStream {
 
     /// Closes so that a peer that is still sending can read the output.
     public func closeGracefully() {
-        if let session = self.session { self.tcp.append(session.appendCloseNotify) }
+        if let session = self.session { self.tcp.appendOutput(session.appendCloseNotify) }
         self.tcp.closeGracefully()
     }
 }
@@ -63,13 +63,13 @@ extension EventLoop {
     ) {
         var stream = SecureStream(connection)
         stream.beginTLS(context, dials: true)
-        let timer = self.timer(afterNanoseconds: timeout) { connection.abort() }
+        let timer = self.startTimer(afterNanoseconds: timeout) { connection.abort() }
         connection.onClose = { _ in
             timer.cancel()
             done(nil)
         }
         connection.onRead = { [stream] bytes in
-            guard stream.read(bytes, { _ in }) else { return connection.abort() }
+            guard stream.read(bytes, onPlaintext: { _ in }) else { return connection.abort() }
             guard stream.isEstablished else { return }
             timer.cancel()
             connection.onClose = nil

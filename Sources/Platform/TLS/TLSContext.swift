@@ -35,7 +35,7 @@ public final class TLSContext {
     }
 
     /// Creates a server context for TLS 1.2 or later, without client authentication.
-    public convenience init(_ certificates: Certificates) throws(TLSError) {
+    public convenience init(_ certificates: CertificateFiles) throws(TLSError) {
         try self.init(key: [])
         // Without this, a password-protected key would prompt on the terminal.
         SSL_CTX_set_default_passwd_cb(self.pointer) { _, _, _, _ in 0 }

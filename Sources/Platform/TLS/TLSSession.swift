@@ -103,11 +103,11 @@ final class TLSSession: StreamCipher {
         BIO_meth_set_ctrl(method) { _, command, _, _ in command == BIO_CTRL_FLUSH ? 1 : 0 }
         BIO_meth_set_write(method) { channel, bytes, count in
             let bytes = UnsafeRawBufferPointer(start: bytes, count: Int(count))
-            TLSSession.owner(of: channel).output.append(contentsOf: bytes)
+            TLSSession.session(forBIO: channel).output.append(contentsOf: bytes)
             return count
         }
         BIO_meth_set_read(method) { channel, target, room in
-            let session = TLSSession.owner(of: channel)
+            let session = TLSSession.session(forBIO: channel)
             let count = min(Int(room), session.input.count)
             let waiting = BIO_FLAGS_READ | BIO_FLAGS_SHOULD_RETRY
             guard count > 0 else {
@@ -123,7 +123,7 @@ final class TLSSession: StreamCipher {
         return method
     }()
 
-    private static func owner(of channel: OpaquePointer?) -> TLSSession {
+    private static func session(forBIO channel: OpaquePointer?) -> TLSSession {
         Unmanaged<TLSSession>.fromOpaque(BIO_get_data(channel)).takeUnretainedValue()
     }
 }

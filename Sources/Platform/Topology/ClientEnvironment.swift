@@ -20,7 +20,7 @@ public struct ClientEnvironment: Sendable {
 
     public subscript(name: String) -> String? { self.values.last { $0.name == name }?.value }
 
-    public func setting(_ others: KeyValuePairs<String, String>) -> ClientEnvironment {
+    public func settingVariables(_ others: KeyValuePairs<String, String>) -> ClientEnvironment {
         var copy = self
         for (name, value) in others {
             copy.values.removeAll { $0.name == name }
@@ -29,7 +29,7 @@ public struct ClientEnvironment: Sendable {
         return copy
     }
 
-    public func without(_ name: String) -> ClientEnvironment {
+    public func removingVariable(_ name: String) -> ClientEnvironment {
         ClientEnvironment(values: self.values.filter { $0.name != name })
     }
 
@@ -41,20 +41,20 @@ public struct ClientEnvironment: Sendable {
     /// Existing credentials and region are kept. KMS is not redirected, because the cluster's KMS
     /// encrypts nothing.
     public func settingEndpoint(_ address: String, region: String) -> ClientEnvironment {
-        var result = self.setting([
+        var result = self.settingVariables([
             "AWS_ENDPOINT_URL_DYNAMODB": address, "AWS_ENDPOINT_URL_DYNAMODB_STREAMS": address,
             "AWS_ENDPOINT_URL_LAMBDA": address, "AWS_ENDPOINT_URL_CLOUDWATCH": address,
             "AWS_ENDPOINT_URL_APPLICATION_AUTO_SCALING": address, "AWS_ENDPOINT_URL_FIS": address,
             "AWS_ENDPOINT_URL_DAX": address,
         ])
         if self["AWS_ACCESS_KEY_ID"] == nil, self["AWS_PROFILE"] == nil {
-            result = result.setting([
+            result = result.settingVariables([
                 "AWS_ACCESS_KEY_ID": "local", "AWS_SECRET_ACCESS_KEY": "local",
             ])
         }
         // SDKs differ in which of these two variables they read.
         let region = self["AWS_REGION"] ?? self["AWS_DEFAULT_REGION"] ?? region
-        return result.setting([
+        return result.settingVariables([
             "AWS_REGION": region, "AWS_DEFAULT_REGION": self["AWS_DEFAULT_REGION"] ?? region,
         ])
     }

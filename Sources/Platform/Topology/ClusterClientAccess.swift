@@ -23,7 +23,7 @@ public struct ClusterClientAccess {
         self.keys = (try? JSONValue(parsing: bytes)) ?? .null
     }
 
-    public func address(_ port: UInt16) -> String {
+    public func endpointURL(port: UInt16) -> String {
         "\(self.settings.tls == .required ? "https" : "http")://127.0.0.1:\(port)"
     }
 
@@ -49,14 +49,14 @@ public struct ClusterClientAccess {
         var result = environment
         if let file = self.authority {
             // The SDK for JavaScript knows only the second.
-            result = result.setting(["AWS_CA_BUNDLE": file, "NODE_EXTRA_CA_CERTS": file])
+            result = result.settingVariables(["AWS_CA_BUNDLE": file, "NODE_EXTRA_CA_CERTS": file])
         }
         guard self.isKeyMissing(in: environment), let id = self.keys["root"]?["key"]?.string,
             let secret = self.keys["root"]?["secret"]?.string
         else { return result }
         // Some SDKs prefer a profile to a key.
-        return result.without("AWS_PROFILE").without("AWS_SESSION_TOKEN")
-            .without("AWS_SECURITY_TOKEN")
-            .setting(["AWS_ACCESS_KEY_ID": id, "AWS_SECRET_ACCESS_KEY": secret])
+        return result.removingVariable("AWS_PROFILE").removingVariable("AWS_SESSION_TOKEN")
+            .removingVariable("AWS_SECURITY_TOKEN")
+            .settingVariables(["AWS_ACCESS_KEY_ID": id, "AWS_SECRET_ACCESS_KEY": secret])
     }
 }

@@ -27,37 +27,37 @@ extension ClusterMembership {
         guard !regions.isEmpty else { return }
         self.version += 1
         for region in regions {
-            precondition(self.rank(of: region.name) == nil, "a region has one rank")
-            let slot = Self.lowestFreeSlot(besides: self.regions.filter { !$0.isGone }.map(\.slot))
+            precondition(self.rank(ofRegion: region.name) == nil, "a region has one rank")
+            let slot = Self.lowestFreePortSlot(excluding: self.regions.filter { !$0.isGone }.map(\.slot))
             let requestedZones = topology.zonesOfNodes(in: region.name).sorted()
             self.regions.append(Region(name: region.name, slot: slot, requestedZones: requestedZones))
             for name in region.nodes.map({ topology.node($0).name }) {
-                self.append(name, ringName: name, to: self.regions.count - 1, as: .member)
+                self.appendNode(name, ringName: name, to: self.regions.count - 1, as: .member)
             }
         }
     }
 
     /// Records that every node of a new region has served.
-    public mutating func markEstablished(_ region: String) {
-        guard let rank = self.rank(of: region), self.regions[rank].state == .new else { return }
+    public mutating func markRegionBootstrapped(_ region: String) {
+        guard let rank = self.rank(ofRegion: region), self.regions[rank].state == .new else { return }
         self.regions[rank].state = .established
     }
 
     /// Whether a topology specifies different nodes for a region than the previous one did.
-    public func isEdited(_ region: String, in topology: Topology) -> Bool {
-        self.rank(of: region).map { self.regions[$0].requestedZones }
+    public func hasEditedNodes(region: String, in topology: Topology) -> Bool {
+        self.rank(ofRegion: region).map { self.regions[$0].requestedZones }
             != topology.zonesOfNodes(in: region).sorted()
     }
 
     /// Records that a region has, or no longer needs, its replica of a table.
-    public mutating func stopAwaiting(_ table: String, in region: String) {
-        guard let rank = self.rank(of: region) else { return }
+    public mutating func stopAwaitingReplica(of table: String, in region: String) {
+        guard let rank = self.rank(ofRegion: region) else { return }
         self.regions[rank].awaitedTables.removeAll { $0 == table }
     }
 
     /// Removes a region and its nodes, whose ids are never reused.
-    public mutating func retire(_ region: String) {
-        guard let rank = self.rank(of: region) else { return }
+    public mutating func retireRegion(_ region: String) {
+        guard let rank = self.rank(ofRegion: region) else { return }
         self.version += 1
         self.regions[rank].state = .gone
         self.regions[rank].awaitedTables = []
@@ -72,13 +72,13 @@ extension ClusterMembership {
     ///
     /// Given a leaving node's ring name, it takes over that node's replicas and nothing else moves.
     mutating func addNode(_ region: String, zone: String, ringName: String? = nil) {
-        guard let rank = self.rank(of: region) else { preconditionFailure("no region \(region)") }
+        guard let rank = self.rank(ofRegion: region) else { preconditionFailure("no region \(region)") }
         let names = (1...).lazy.map { "\(region)-\(zone)" + ($0 == 1 ? "" : "\($0)") }
-        let name = names.first { self.id(ofNode: $0) == nil && self.rank(of: $0) == nil }!
+        let name = names.first { self.id(ofNode: $0) == nil && self.rank(ofRegion: $0) == nil }!
         let taken = self.nodes(of: region).map(\.ringName)
         let free = taken.contains(name) ? names.first { !taken.contains($0) }! : name
         self.version += 1
-        self.append(name, ringName: ringName ?? free, to: rank, as: .joining)
+        self.appendNode(name, ringName: ringName ?? free, to: rank, as: .joining)
     }
 
     /// Changes the state of a node that has not been removed.
@@ -108,13 +108,13 @@ extension ClusterMembership {
         }
     }
 
-    private mutating func append(
+    private mutating func appendNode(
         _ name: String,
         ringName: String,
         to rank: Int,
         as state: MemberState
     ) {
-        let slot = Self.lowestFreeSlot(besides: self.nodes.filter { !$0.isGone }.map(\.slot))
+        let slot = Self.lowestFreePortSlot(excluding: self.nodes.filter { !$0.isGone }.map(\.slot))
         self.nodes.append(
             Node(
                 name: name,
@@ -127,7 +127,7 @@ extension ClusterMembership {
         )
     }
 
-    private static func lowestFreeSlot(besides taken: [Int]) -> Int {
+    private static func lowestFreePortSlot(excluding taken: [Int]) -> Int {
         let taken = Set(taken)
         return (0...).first { !taken.contains($0) }!
     }

@@ -30,15 +30,15 @@ extension ClusterMembership {
     public init?(text: String) {
         let lines = text.split(separator: "\n", omittingEmptySubsequences: false)
         guard lines.count > 7, lines.suffix(2) == [Self.ending[...], ""], lines[0] == Self.heading,
-            let cluster = Self.value("cluster", lines[1]), !cluster.isEmpty,
-            let factor = Self.value("replication-factor", lines[2]).flatMap({ Int($0) }),
+            let cluster = Self.parseField("cluster", from: lines[1]), !cluster.isEmpty,
+            let factor = Self.parseField("replication-factor", from: lines[2]).flatMap({ Int($0) }),
             (1...TopologyLimits.replicationFactorMax).contains(factor),
-            let version = Self.value("version", lines[3]).flatMap({ UInt32($0) })
+            let version = Self.parseField("version", from: lines[3]).flatMap({ UInt32($0) })
         else { return nil }
         self.init(cluster: String(cluster), replicationFactor: factor, version: UInt64(version))
         for line in lines.dropFirst(4).dropLast(2) {
             let fields = line.split(separator: " ").map(String.init)
-            guard fields.count >= 5, NameRule.isValidName(fields[2], bytesMax: .max),
+            guard fields.count >= 5, TopologyNameValidator.isValidName(fields[2], bytesMax: .max),
                 self.parse(region: fields) || self.parse(node: fields)
             else { return nil }
         }
@@ -48,7 +48,7 @@ extension ClusterMembership {
     }
 
     public static func load(path: String) throws(TopologyError) -> ClusterMembership {
-        let bytes = try TopologyFiles.bytes(of: path)
+        let bytes = try TopologyFiles.readFile(at: path)
         guard let membership = ClusterMembership(text: String(decoding: bytes, as: UTF8.self)) else {
             throw TopologyError(path: path, "is not a valid cluster membership file")
         }
@@ -57,7 +57,7 @@ extension ClusterMembership {
 
     private mutating func parse(region fields: [String]) -> Bool {
         guard fields[0] == "region", let state = RegionState(rawValue: fields[1]),
-            state == .gone || self.rank(of: fields[2]) == nil, let slot = UInt8(fields[3])
+            state == .gone || self.rank(ofRegion: fields[2]) == nil, let slot = UInt8(fields[3])
         else { return false }
         self.regions.append(
             Region(
@@ -90,7 +90,7 @@ extension ClusterMembership {
         return true
     }
 
-    private static func value(_ name: String, _ line: Substring) -> Substring? {
+    private static func parseField(_ name: String, from line: Substring) -> Substring? {
         line.hasPrefix(name + " ") ? line.dropFirst(name.count + 1) : nil
     }
 }

@@ -57,7 +57,7 @@ extension ClusterMembership {
     /// Returns this membership with the topology's new regions; nil if ids have run out.
     public func addingRegions(of topology: Topology) -> ClusterMembership? {
         var membership = self
-        membership.addRegions(topology.regions.filter { self.rank(of: $0.name) == nil }, of: topology)
+        membership.addRegions(topology.regions.filter { self.rank(ofRegion: $0.name) == nil }, of: topology)
         return membership.isWithinLimits ? membership : nil
     }
 
@@ -90,11 +90,11 @@ extension Topology {
                 name: name,
                 region: RegionID(UInt8(node.rank)),
                 zone: membership.zone(of: node),
-                clientPort: port(self.firstPorts.clients),
-                peerPort: port(self.firstPorts.peers),
+                clientPort: port(self.basePorts.clients),
+                peerPort: port(self.basePorts.peers),
                 clock: self.node(named: name)?.clock ?? known[node.rank]?.clock ?? .exact,
                 host: self.node(named: name)?.host,
-                agentPort: port(self.firstPorts.agents)
+                agentPort: port(self.basePorts.agents)
             )
         }
         numbered.regions = membership.regionNames.enumerated().map { rank, name in
@@ -106,7 +106,7 @@ extension Topology {
                 zones: nodes.map(\.zone).distinct,
                 nodes: nodes.map(\.id),
                 port: region.isGone
-                    ? 0 : UInt16(clamping: Int(self.firstPorts.regions) + region.slot),
+                    ? 0 : UInt16(clamping: Int(self.basePorts.regions) + region.slot),
                 clock: known[rank]?.clock ?? .exact,
                 possibleZones: known[rank]?.possibleZones ?? [],
                 dax: region.isGone ? nil : known[rank]?.dax

@@ -20,7 +20,7 @@ public struct DaxSettings: Equatable, Sendable {
     public init() {}
 
     /// `us-east-1-dax` for the topology's cluster, `us-east-1-dax-NAME` for another.
-    public static func label(region: String, cluster: String = Self.clusterName) -> String {
+    public static func qualifiedName(region: String, cluster: String = Self.clusterName) -> String {
         region + "-dax" + (cluster == Self.clusterName ? "" : "-" + cluster)
     }
 
@@ -31,61 +31,61 @@ public struct DaxSettings: Equatable, Sendable {
         index: Int
     ) -> String {
         let letter = Character(Unicode.Scalar(UInt8(ascii: "a") + UInt8(index)))
-        return Self.label(region: region, cluster: cluster) + "-\(letter)"
+        return Self.qualifiedName(region: region, cluster: cluster) + "-\(letter)"
     }
 
     /// `3 nodes, item-ttl 300s, query-ttl 300s, memory 64MB`.
     public var text: String {
         let isRound = self.bytesMax.isMultiple(of: 1_000_000)
         return "\(self.nodeCount) \(self.nodeCount == 1 ? "node" : "nodes"), "
-            + "item-ttl \(Quantity.text(nanoseconds: self.itemLifetime)), "
-            + "query-ttl \(Quantity.text(nanoseconds: self.pageLifetime)), "
+            + "item-ttl \(Quantity.format(nanoseconds: self.itemLifetime)), "
+            + "query-ttl \(Quantity.format(nanoseconds: self.pageLifetime)), "
             + "memory \(isRound ? "\(self.bytesMax / 1_000_000)MB" : "\(self.bytesMax)B")"
     }
 }
 
 extension Topology {
     /// Returns the index of a region's DAX port range, whether or not it has a cluster.
-    public func daxSlot(of region: Region) -> Int {
-        Int(region.port) - Int(self.firstPorts.regions)
+    public func daxPortRangeIndex(of region: Region) -> Int {
+        Int(region.port) - Int(self.basePorts.regions)
     }
 
     /// Returns the first port of a DAX range, which may exceed 65535.
     public func daxPort(slot: Int) -> Int {
-        Int(self.firstPorts.dax) + slot * DaxSettings.portsPerCluster
+        Int(self.basePorts.dax) + slot * DaxSettings.portsPerCluster
     }
 }
 
 extension YAMLConfigReader {
-    /// Reads the key `dax`: `on`, `off`, or a mapping that overrides `base`.
-    public mutating func dax(_ node: YAMLNode?, over base: DaxSettings?) -> DaxSettings? {
+    /// Reads the key `readDaxSettings`: `on`, `off`, or a mapping that overrides `base`.
+    public mutating func readDaxSettings(_ node: YAMLNode?, overriding base: DaxSettings?) -> DaxSettings? {
         guard let node else { return base }
         var settings = base ?? DaxSettings()
         guard case .mapping = node.content else {
             if node.content == .scalar("on") { return settings }
             if node.content != .scalar("off") {
                 let allowed = "on, off, or a mapping such as {nodes: 3}"
-                self.report(node.line, "dax is \(Self.describe(node)); expected \(allowed)")
+                self.reportError(line: node.line, "dax is \(Self.describeNode(node)); expected \(allowed)")
             }
             return nil
         }
-        guard let fields = self.fields(node, of: "dax", known: DaxSettings.keys) else { return nil }
+        guard let fields = self.readFields(node, of: "dax", known: DaxSettings.keys) else { return nil }
         let counts = 1...TopologyLimits.daxNodesMax
-        if let count = self.integer(fields["nodes"], of: "nodes of dax", in: counts) {
+        if let count = self.readInteger(fields["nodes"], of: "nodes of dax", in: counts) {
             settings.nodeCount = count
         }
         let (times, text) = (0...TopologyLimits.daxLifetimeMax, "0s to 8760h")
         settings.itemLifetime =
-            self.duration(fields, "item-ttl", in: times, text) ?? settings.itemLifetime
+            self.readDuration(fields, key: "item-ttl", in: times, rangeText: text) ?? settings.itemLifetime
         settings.pageLifetime =
-            self.duration(fields, "query-ttl", in: times, text) ?? settings.pageLifetime
-        let bytes = self.quantity(
+            self.readDuration(fields, key: "query-ttl", in: times, rangeText: text) ?? settings.pageLifetime
+        let bytes = self.readQuantity(
             fields["memory"],
             of: "memory",
-            .size,
+            kind: .size,
             in: TopologyLimits.daxBytes,
-            text: "1MB to 64GB",
-            Quantity.size
+            rangeText: "1MB to 64GB",
+            parse: Quantity.parseSize
         )
         if let bytes { settings.bytesMax = bytes }
         return settings

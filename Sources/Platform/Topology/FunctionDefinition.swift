@@ -33,6 +33,6 @@ public enum FunctionDefinition: Equatable, Sendable {
 
     /// Returns a function's file name; nil if the function's name is invalid.
     public static func fileName(of function: String) -> String? {
-        PlainName.isValid(function) ? function + ".json" : nil
+        NameValidator.isValid(function) ? function + ".json" : nil
     }
 }

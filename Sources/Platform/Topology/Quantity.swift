@@ -43,7 +43,7 @@ public enum Quantity {
     ]
 
     /// The kinds of quantity, with their accepted formats for error messages.
-    public enum Form: Sendable {
+    public enum Kind: Sendable {
         case duration, signedDuration, ratio, drift, bandwidth, size
 
         /// Examples, then the units.
@@ -63,44 +63,44 @@ public enum Quantity {
 
     // MARK: Reading
 
-    public static func duration(_ text: String) throws(QuantityError) -> Nanoseconds {
-        try self.unsigned(text, self.durations, isDuration: true)
+    public static func parseDuration(_ text: String) throws(QuantityError) -> Nanoseconds {
+        try self.parseUnsigned(text, units: self.durations, isDuration: true)
     }
 
     /// Nanoseconds with a sign; a missing sign means plus.
-    public static func signedDuration(_ text: String) throws(QuantityError) -> Int64 {
-        try self.signed(text, self.durations, isDuration: true)
+    public static func parseSignedDuration(_ text: String) throws(QuantityError) -> Int64 {
+        try self.parseSigned(text, units: self.durations, isDuration: true)
     }
 
     /// Parts in a million, at most a million.
-    public static func partsPerMillion(_ text: String) throws(QuantityError) -> UInt32 {
-        let value = try self.unsigned(text, self.ratios)
+    public static func parsePartsPerMillion(_ text: String) throws(QuantityError) -> UInt32 {
+        let value = try self.parseUnsigned(text, units: self.ratios)
         guard value <= 1_000_000 else { throw .tooLarge }
         return UInt32(value)
     }
 
     /// Parts in a million with a sign.
-    public static func drift(_ text: String) throws(QuantityError) -> Int32 {
-        guard let value = Int32(exactly: try self.signed(text, self.drifts)) else {
+    public static func parseDrift(_ text: String) throws(QuantityError) -> Int32 {
+        guard let value = Int32(exactly: try self.parseSigned(text, units: self.drifts)) else {
             throw .tooLarge
         }
         return value
     }
 
     /// Bytes a second, rounded down.
-    public static func bandwidth(_ text: String) throws(QuantityError) -> UInt64 {
-        try self.unsigned(text, self.bandwidths) / 8
+    public static func parseBandwidth(_ text: String) throws(QuantityError) -> UInt64 {
+        try self.parseUnsigned(text, units: self.bandwidths) / 8
     }
 
     /// Parses a size in bytes; the unit is optional.
-    public static func size(_ text: String) throws(QuantityError) -> UInt64 {
-        try self.unsigned(text.last?.isNumber == true ? text + "B" : text, self.sizes)
+    public static func parseSize(_ text: String) throws(QuantityError) -> UInt64 {
+        try self.parseUnsigned(text.last?.isNumber == true ? text + "B" : text, units: self.sizes)
     }
 
     /// Splits a line into words, and keeps a quantity such as `1m 30 s` after a keyword together.
     ///
     /// Each keyword must take a value that needs a unit, so that joining changes no valid line.
-    public static func words(of line: String, joiningAfter keywords: Set<String>) -> [String] {
+    public static func splitWords(of line: String, joiningAfter keywords: Set<String>) -> [String] {
         var (rest, words) = (line.split(whereSeparator: \.isWhitespace)[...], [String]())
         while !rest.isEmpty {
             let isValue = words.last.map(keywords.contains) ?? false
@@ -115,19 +115,19 @@ public enum Quantity {
     }
 
     private static func isQuantity(_ text: String) -> Bool {
-        (try? self.signedDuration(text)) != nil
-            || (try? self.signed(text, self.ratios + self.bandwidths)) != nil
+        (try? self.parseSignedDuration(text)) != nil
+            || (try? self.parseSigned(text, units: self.ratios + self.bandwidths)) != nil
     }
 
-    private static func unsigned(
+    private static func parseUnsigned(
         _ text: String,
-        _ units: [Unit],
+        units: [Unit],
         isDuration: Bool = false
     ) throws(QuantityError) -> UInt64 {
         var rest = text.drop(while: \.isWhitespace)
         var (sum, scales) = (0 as UInt64, Set<UInt64>())
         repeat {
-            let (value, scale) = try self.parseTerm(&rest, units, isDuration: isDuration)
+            let (value, scale) = try self.parseNumberAndUnit(&rest, units: units, isDuration: isDuration)
             // A repeated unit, as in 1m30m, is a typo.
             guard scales.insert(scale).inserted else { throw .malformed }
             guard value <= .max - sum else { throw .tooLarge }
@@ -137,15 +137,15 @@ public enum Quantity {
         return sum
     }
 
-    private static func signed(
+    private static func parseSigned(
         _ text: String,
-        _ units: [Unit],
+        units: [Unit],
         isDuration: Bool = false
     ) throws(QuantityError) -> Int64 {
         let text = text.drop(while: \.isWhitespace)
         let isNegative = text.first == "-"
         let digits = String(text.dropFirst(isNegative || text.first == "+" ? 1 : 0))
-        let magnitude = try self.unsigned(digits, units, isDuration: isDuration)
+        let magnitude = try self.parseUnsigned(digits, units: units, isDuration: isDuration)
         guard let value = Int64(exactly: magnitude) else { throw .tooLarge }
         return isNegative ? -value : value
     }
@@ -153,43 +153,43 @@ public enum Quantity {
     /// Consumes a number, its unit and the spaces after them.
     ///
     /// - Returns: the value and the scale of its unit, both in the smallest unit.
-    private static func parseTerm(
+    private static func parseNumberAndUnit(
         _ rest: inout Substring,
-        _ units: [Unit],
+        units: [Unit],
         isDuration: Bool
     ) throws(QuantityError) -> (value: UInt64, scale: UInt64) {
-        func take(while isWanted: (Character) -> Bool) -> Substring {
+        func consume(while isWanted: (Character) -> Bool) -> Substring {
             let taken = rest.prefix(while: isWanted)
             rest = rest[taken.endIndex...]
             return taken
         }
-        let number = take { $0 == "." || $0.isASCII && $0.isNumber }
+        let number = consume { $0 == "." || $0.isASCII && $0.isNumber }
         let parts = number.utf8.split(separator: 0x2E, omittingEmptySubsequences: false)
         guard parts.count <= 2, parts.last?.isEmpty == false else { throw .malformed }
-        _ = take(while: \.isWhitespace)
+        _ = consume(while: \.isWhitespace)
         guard !rest.isEmpty else { throw .missingUnit }
-        let name = String(take { $0.isLetter || $0 == "%" })
+        let name = String(consume { $0.isLetter || $0 == "%" })
         guard !name.isEmpty else { throw .malformed }
-        _ = take(while: \.isWhitespace)
+        _ = consume(while: \.isWhitespace)
         let singular = name.last == "s" ? String(name.dropLast()) : name
         let alias = self.durationAliases[name] ?? self.durationAliases[singular]
         let symbol = isDuration ? alias ?? name : name
         guard let unit = units.first(where: { $0.name == symbol }) else { throw .unknownUnit(name) }
-        let whole = parts[0].isEmpty ? 0 : try self.number(ArraySlice(parts[0]))
+        let whole = parts[0].isEmpty ? 0 : try self.parseDigits(ArraySlice(parts[0]))
         let (product, overflow) = whole.multipliedReportingOverflow(by: unit.scale)
         guard !overflow else { throw .tooLarge }
-        let fraction = try self.scaledFraction(ArraySlice(parts.dropFirst().joined()), of: unit.scale)
+        let fraction = try self.parseFraction(ArraySlice(parts.dropFirst().joined()), of: unit.scale)
         guard fraction <= .max - product else { throw .tooLarge }
         return (product + fraction, unit.scale)
     }
 
-    private static func number(_ digits: ArraySlice<UInt8>) throws(QuantityError) -> UInt64 {
+    private static func parseDigits(_ digits: ArraySlice<UInt8>) throws(QuantityError) -> UInt64 {
         guard let value = UInt64(String(decoding: digits, as: UTF8.self)) else { throw .tooLarge }
         return value
     }
 
     /// `0.digits` of `scale`, which must be whole.
-    private static func scaledFraction(
+    private static func parseFraction(
         _ digits: ArraySlice<UInt8>,
         of scale: UInt64
     ) throws(QuantityError) -> UInt64 {
@@ -198,7 +198,7 @@ public enum Quantity {
         guard !digits.isEmpty else { return 0 }
         guard digits.count <= 18 else { throw .tooFine }
         let power = digits.reduce(1 as UInt64) { product, _ in product * 10 }
-        let product = try self.number(digits).multipliedFullWidth(by: scale)
+        let product = try self.parseDigits(digits).multipliedFullWidth(by: scale)
         // The digits are below the power, so the quotient is below the scale and fits.
         let (quotient, remainder) = power.dividingFullWidth(product)
         guard remainder == 0 else { throw .tooFine }
@@ -209,39 +209,39 @@ public enum Quantity {
 
     /// The shortest exact form in the largest unit that leaves a whole part: `70ms`, `1.5s`,
     /// `250us`.
-    public static func text(nanoseconds: Nanoseconds) -> String {
+    public static func format(nanoseconds: Nanoseconds) -> String {
         for (name, scale) in [("s", 1_000_000_000), ("ms", 1_000_000), ("us", 1_000)] as [Unit]
-        where nanoseconds >= scale { return self.decimal(nanoseconds, per: scale) + name }
+        where nanoseconds >= scale { return self.formatDecimal(nanoseconds, per: scale) + name }
         return nanoseconds == 0 ? "0ms" : "\(nanoseconds)ns"
     }
 
-    /// As ``text(nanoseconds:)`` with its sign: `+120ms`, `-2s`.
-    public static func text(signedNanoseconds value: Int64) -> String {
-        (value < 0 ? "-" : "+") + self.text(nanoseconds: value.magnitude)
+    /// Formats a duration with its sign: `+120ms`, `-2s`.
+    public static func format(signedNanoseconds value: Int64) -> String {
+        (value < 0 ? "-" : "+") + self.format(nanoseconds: value.magnitude)
     }
 
     /// `0.1%`.
-    public static func text(partsPerMillion value: UInt32) -> String {
-        self.decimal(UInt64(value), per: 10_000) + "%"
+    public static func format(partsPerMillion value: UInt32) -> String {
+        self.formatDecimal(UInt64(value), per: 10_000) + "%"
     }
 
     /// `50Mbit`, from bytes a second.
-    public static func text(bandwidth: UInt64) -> String {
+    public static func format(bandwidth: UInt64) -> String {
         let (bits, overflow) = bandwidth.multipliedReportingOverflow(by: 8)
-        guard !overflow else { return self.decimal(bandwidth, per: 1_000_000_000) + "GB" }
+        guard !overflow else { return self.formatDecimal(bandwidth, per: 1_000_000_000) + "GB" }
         for (name, scale) in [("Gbit", 1_000_000_000), ("Mbit", 1_000_000), ("kbit", 1_000)]
             as [Unit]
-        where bits >= scale { return self.decimal(bits, per: scale) + name }
+        where bits >= scale { return self.formatDecimal(bits, per: scale) + name }
         return "\(bits)bit"
     }
 
     /// Milliseconds with at most three decimals and without unit, for tables: `69.65`.
-    public static func milliseconds(_ value: Nanoseconds) -> String {
-        self.decimal((value + 500) / 1_000, per: 1_000)
+    public static func formatMilliseconds(_ value: Nanoseconds) -> String {
+        self.formatDecimal((value + 500) / 1_000, per: 1_000)
     }
 
     /// `value / scale` in decimal, exact; `scale` is a power of ten.
-    private static func decimal(_ value: UInt64, per scale: UInt64) -> String {
+    private static func formatDecimal(_ value: UInt64, per scale: UInt64) -> String {
         let (whole, rest) = value.quotientAndRemainder(dividingBy: scale)
         guard rest > 0 else { return "\(whole)" }
         var digits = String(rest + scale).dropFirst()

@@ -3,15 +3,15 @@ import YAML
 
 /// A cluster's authentication, authorization, audit and encryption settings.
 public struct SecuritySettings: Equatable, Sendable {
-    public enum Signatures: String, CaseIterable, Sendable {
+    public enum SignatureMode: String, CaseIterable, Sendable {
         case ignored, checked
     }
 
-    public enum Policies: String, CaseIterable, Sendable {
+    public enum PolicyMode: String, CaseIterable, Sendable {
         case ignored, enforced
     }
 
-    public enum Audit: String, CaseIterable, Sendable {
+    public enum AuditLevel: String, CaseIterable, Sendable {
         case off
         /// CloudTrail's management events.
         case control
@@ -33,7 +33,7 @@ public struct SecuritySettings: Equatable, Sendable {
         case closed
     }
 
-    public enum AtRest: String, CaseIterable, Sendable {
+    public enum EncryptionAtRest: String, CaseIterable, Sendable {
         case plain, encrypted
     }
 
@@ -41,12 +41,12 @@ public struct SecuritySettings: Equatable, Sendable {
         "signatures", "policies", "audit", "tls", "inside", "at-rest", "clock-difference",
     ]
 
-    public internal(set) var signatures = Signatures.ignored
-    public internal(set) var policies = Policies.ignored
-    public internal(set) var audit = Audit.off
+    public internal(set) var signatures = SignatureMode.ignored
+    public internal(set) var policies = PolicyMode.ignored
+    public internal(set) var audit = AuditLevel.off
     public internal(set) var tls = TLS.off
     public internal(set) var inside = InternalAccess.open
-    public internal(set) var atRest = AtRest.plain
+    public internal(set) var atRest = EncryptionAtRest.plain
     /// How far the date of a signature may be from the gateway's clock.
     public internal(set) var clockDifference: Nanoseconds = .seconds(900)
 
@@ -67,39 +67,39 @@ public struct SecuritySettings: Equatable, Sendable {
         if self.inside == .closed { parts.append("inside closed") }
         if self.atRest == .encrypted { parts.append("at-rest encrypted") }
         if self.clockDifference != Self().clockDifference {
-            parts.append("clock-difference \(Quantity.text(nanoseconds: self.clockDifference))")
+            parts.append("clock-difference \(Quantity.format(nanoseconds: self.clockDifference))")
         }
         return parts.isEmpty ? "off" : parts.joined(separator: ", ")
     }
 }
 
 extension TopologyReader {
-    mutating func security(_ node: YAMLNode?) -> SecuritySettings {
+    mutating func readSecuritySettings(_ node: YAMLNode?) -> SecuritySettings {
         typealias Settings = SecuritySettings
         var settings = Settings()
-        guard let node, let fields = self.fields(node, of: "security", known: Settings.keys) else {
+        guard let node, let fields = self.readFields(node, of: "security", known: Settings.keys) else {
             return settings
         }
         settings.policies =
-            self.choice(fields["policies"], of: "policies", Settings.Policies.self) ?? .ignored
+            self.readEnum(fields["policies"], of: "policies", as: Settings.PolicyMode.self) ?? .ignored
         let isEnforced = settings.policies == .enforced
         settings.signatures =
-            self.choice(fields["signatures"], of: "signatures", Settings.Signatures.self)
+            self.readEnum(fields["signatures"], of: "signatures", as: Settings.SignatureMode.self)
             ?? (isEnforced ? .checked : .ignored)
         if isEnforced, settings.signatures == .ignored {
-            self.report(
-                fields["signatures"]?.line,
+            self.reportError(
+                line: fields["signatures"]?.line,
                 "policies cannot be enforced while signatures are ignored, because the signature "
                     + "identifies the caller; set 'signatures: checked'"
             )
         }
-        settings.audit = self.choice(fields["audit"], of: "audit", Settings.Audit.self) ?? .off
-        settings.tls = self.choice(fields["tls"], of: "tls", Settings.TLS.self) ?? .off
-        settings.inside = self.choice(fields["inside"], of: "inside", Settings.InternalAccess.self) ?? .open
+        settings.audit = self.readEnum(fields["audit"], of: "audit", as: Settings.AuditLevel.self) ?? .off
+        settings.tls = self.readEnum(fields["tls"], of: "tls", as: Settings.TLS.self) ?? .off
+        settings.inside = self.readEnum(fields["inside"], of: "inside", as: Settings.InternalAccess.self) ?? .open
         settings.atRest =
-            self.choice(fields["at-rest"], of: "at-rest", Settings.AtRest.self) ?? .plain
+            self.readEnum(fields["at-rest"], of: "at-rest", as: Settings.EncryptionAtRest.self) ?? .plain
         settings.clockDifference =
-            self.duration(fields["clock-difference"], of: "clock-difference", max: .seconds(86_400))
+            self.readDuration(fields["clock-difference"], of: "clock-difference", max: .seconds(86_400))
             ?? settings.clockDifference
         return settings
     }

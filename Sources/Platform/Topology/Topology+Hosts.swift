@@ -8,7 +8,7 @@ extension Topology {
     public var hostNames: [String] { self.nodes.compactMap(\.host).distinct }
 
     /// The host of each port of its nodes and their agents; nothing on one machine.
-    public func hosts(portOffset: Int) -> [UInt16: String] {
+    public func hostsByPort(portOffset: Int) -> [UInt16: String] {
         var hosts: [UInt16: String] = [:]
         for node in self.presentNodes {
             for port in [node.clientPort, node.peerPort, node.agentPort] {
@@ -19,11 +19,11 @@ extension Topology {
     }
 }
 
-extension NameRule {
+extension TopologyNameValidator {
     /// Whether text is a DNS name or an IPv4 address.
     ///
     /// Such text cannot be mistaken for an option, and has no shell metacharacters.
-    static func isHost(_ text: String) -> Bool {
+    static func isValidHost(_ text: String) -> Bool {
         let labels = text.split(separator: ".", omittingEmptySubsequences: false)
         if labels.allSatisfy({ $0.allSatisfy(\.isNumber) }) {
             return labels.count == 4 && labels.allSatisfy { UInt8($0).map(String.init) == "\($0)" }
@@ -38,16 +38,16 @@ extension NameRule {
 
 extension TopologyReader {
     /// Reads each node's host, with node entries overriding region entries; empty without the key.
-    mutating func hosts(_ node: YAMLNode?) -> [String: String] {
-        guard let node, let entries = self.entries(node, of: "hosts", under: " under hosts")
+    mutating func readHosts(_ node: YAMLNode?) -> [String: String] {
+        guard let node, let entries = self.readEntries(node, of: "hosts", under: " under hosts")
         else { return [:] }
         let errorsBefore = self.errors.count
         let names = self.regions.map(\.nodeNames)
         let known = self.regions.map(\.name) + names.joined()
         var assigned: [String: String] = [:]
         for entry in entries {
-            if !known.contains(entry.key) { self.reportUnknown(entry, under: "hosts") }
-            assigned[entry.key] = self.host(entry)
+            if !known.contains(entry.key) { self.reportUnknownTarget(entry, under: "hosts") }
+            assigned[entry.key] = self.readHost(entry)
         }
         var hosts: [String: String] = [:]
         for (region, names) in zip(self.regions, names) {
@@ -56,8 +56,8 @@ extension TopologyReader {
         let lacking = names.joined().filter { hosts[$0] == nil }
         if let first = lacking.first, self.errors.count == errorsBefore {
             let more = lacking.count > 1 ? ", nor do \(lacking.count - 1) more nodes" : ""
-            self.report(
-                node.line,
+            self.reportError(
+                line: node.line,
                 "\(first) has no host\(more); assign a host to every node, by node name or "
                     + "region name"
             )
@@ -65,18 +65,18 @@ extension TopologyReader {
         return hosts
     }
 
-    private mutating func host(_ entry: YAMLEntry) -> String? {
+    private mutating func readHost(_ entry: YAMLEntry) -> String? {
         let (what, allowed) = ("the host of \(entry.key)", "a host name or an IPv4 address")
-        guard let text = self.text(entry.value, of: what, allowed: allowed) else { return nil }
-        if NameRule.isHost(text) { return text }
-        self.report(entry.line, "\(what) is \(Self.quoted(text)); expected \(allowed)")
+        guard let text = self.readString(entry.value, of: what, allowed: allowed) else { return nil }
+        if TopologyNameValidator.isValidHost(text) { return text }
+        self.reportError(line: entry.line, "\(what) is \(Self.quoted(text)); expected \(allowed)")
         return nil
     }
 
     mutating func checkHosts(_ node: YAMLNode?, with security: SecuritySettings) {
         guard let node, security.atRest == .encrypted else { return }
-        self.report(
-            node.line,
+        self.reportError(
+            line: node.line,
             "hosts cannot be combined with at-rest: encrypted, whose keys stay on one machine; "
                 + "remove at-rest and encrypt the hosts' disks instead"
         )

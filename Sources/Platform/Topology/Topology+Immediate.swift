@@ -3,7 +3,7 @@ extension Topology {
     public var partitionsPerNewTable: Int { self.tables.isImmediate ? 1 : self.partitionsPerTable }
 
     /// Returns the same cluster in immediate mode, or unchanged if `isRequested` is false.
-    public func immediate(if isRequested: Bool) -> Topology {
+    public func enablingImmediateMode(if isRequested: Bool) -> Topology {
         guard isRequested else { return self }
         var topology = self
         topology.tables.isImmediate = true
@@ -12,7 +12,7 @@ extension Topology {
         return topology
     }
 
-    /// The lines that describe `immediate` and `any-region` to the user, if these are on.
+    /// The lines that describe `enablingImmediateMode` and `any-region` to the user, if these are on.
     public var modeLines: [String] {
         let immediate = [
             "immediate mode: table changes respond when complete; reads see their region's writes;",
@@ -24,15 +24,15 @@ extension Topology {
 }
 
 extension TopologyReader {
-    /// Applies the keys `immediate` and `any-region`, after the table settings have been read.
+    /// Applies the keys `enablingImmediateMode` and `any-region`, after the table settings have been read.
     mutating func readModes(_ fields: YAMLFields, into topology: inout Topology) {
         topology.needsImmediateSupport = fields["immediate"] != nil || fields["any-region"] != nil
-        topology.servesAnyRegion = self.isOn(fields, "any-region")
-        topology = topology.immediate(if: self.isOn(fields, "immediate"))
+        topology.servesAnyRegion = self.readBoolean(fields, key: "any-region")
+        topology = topology.enablingImmediateMode(if: self.readBoolean(fields, key: "immediate"))
     }
 
-    private mutating func isOn(_ fields: YAMLFields, _ key: String) -> Bool {
-        self.parsed(fields[key], of: key, allowed: "true or false") { Bool($0.lowercased()) }
+    private mutating func readBoolean(_ fields: YAMLFields, key: String) -> Bool {
+        self.parseScalar(fields[key], of: key, allowed: "true or false") { Bool($0.lowercased()) }
             ?? false
     }
 }

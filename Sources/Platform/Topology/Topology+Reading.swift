@@ -15,7 +15,7 @@ extension Topology {
 
     /// Every key at every level, each once; the manual names them all.
     public static var documentedKeys: [String] {
-        let ports = PortsDraft.defaults(regionCount: 1, nodeCount: 1).ranges.map(\.key)
+        let ports = ParsedPortRanges.defaults(regionCount: 1, nodeCount: 1).ranges.map(\.key)
         let nested = TopologyReader.regionKeys + TopologyReader.networkKeys + DaxSettings.keys
         let all =
             Self.keys + nested + TopologyReader.replicationKeys + TopologyReader.clockKeys + ports
@@ -36,7 +36,7 @@ extension Topology {
     ) throws(TopologyError) {
         let root: YAMLNode?
         do throws(YAMLError) {
-            root = try YAMLParser.document(in: bytes)
+            root = try YAMLParser.parseDocument(in: bytes)
         } catch {
             throw TopologyError(diagnostics: [
                 TopologyDiagnostic(
@@ -51,7 +51,7 @@ extension Topology {
             path: path,
             defaultName: defaultName ?? Self.defaultName(path: path)
         )
-        let topology = reader.topology(root ?? YAMLNode(line: 1, content: .mapping([])))
+        let topology = reader.readTopology(root ?? YAMLNode(line: 1, content: .mapping([])))
         guard let topology, reader.errors.isEmpty else {
             throw TopologyError(diagnostics: reader.sortedErrors)
         }
@@ -70,8 +70,8 @@ extension Topology {
 
 extension YAMLConfigReader {
     /// Reads the key `time`.
-    public mutating func timeScale(_ node: YAMLNode?) -> TimeScale? {
-        self.parsed(node, of: "time", allowed: TimeScale.allowed) { TimeScale($0) }
+    public mutating func readTimeScale(_ node: YAMLNode?) -> TimeScale? {
+        self.parseScalar(node, of: "time", allowed: TimeScale.allowed) { TimeScale($0) }
     }
 
     /// The errors in file order, with a final note if some were dropped.
@@ -90,34 +90,34 @@ extension YAMLConfigReader {
 
 extension TopologyReader {
     /// Reads the whole topology; nil if the file has errors.
-    mutating func topology(_ root: YAMLNode) -> Topology? {
-        guard let fields = self.fields(root, of: "the file", at: "", known: Topology.keys)
+    mutating func readTopology(_ root: YAMLNode) -> Topology? {
+        guard let fields = self.readFields(root, of: "the file", at: "", known: Topology.keys)
         else { return nil }
-        let name = self.name(fields["name"])
-        self.commonDax = self.dax(fields["dax"], over: nil)
+        let name = self.readClusterName(fields["name"])
+        self.commonDax = self.readDaxSettings(fields["dax"], overriding: nil)
         let errorsBefore = self.errors.count
-        self.regions = self.regions(fields["regions"], line: root.line)
+        self.regions = self.readRegions(fields["regions"], line: root.line)
         self.hasAllRegions = self.errors.count == errorsBefore
-        let factor = self.replicationFactor(fields["replication-factor"])
-        let partitions = self.integer(
+        let factor = self.readReplicationFactor(fields["replication-factor"])
+        let partitions = self.readInteger(
             fields["partitions-per-table"],
             of: "partitions-per-table",
             in: 1...TopologyLimits.partitionsPerTableMax
         )
-        let durability = self.durability(fields["durability"])
-        let timestamps = self.choice(fields["stamps"], of: "stamps", TimestampKind.self)
+        let durability = self.readDurability(fields["durability"])
+        let timestamps = self.readEnum(fields["stamps"], of: "stamps", as: TimestampKind.self)
         self.readNetwork(fields["network"])
-        let clocks = self.clocks(fields["clocks"])
+        let clocks = self.readClocks(fields["clocks"])
         let names = self.hasAllRegions ? self.regions.map(\.name) : nil
-        let routing = self.routing(fields["global-endpoint"], over: nil, regions: names)
-        let hosts = self.hosts(fields["hosts"])
-        let ports = self.ports(
+        let routing = self.readRoutingSettings(fields["global-endpoint"], overriding: nil, regions: names)
+        let hosts = self.readHosts(fields["hosts"])
+        let ports = self.readPorts(
             fields["ports"],
             line: root.line,
             isRouted: routing != nil,
             hasHosts: !hosts.isEmpty
         )
-        let defaultRegion = self.defaultRegion(fields["default-region"])
+        let defaultRegion = self.readDefaultRegion(fields["default-region"])
         guard self.errors.isEmpty else { return nil }
         var topology = Topology(
             name: name,
@@ -130,64 +130,64 @@ extension TopologyReader {
             durability: durability ?? (hosts.isEmpty ? .process : .disk),
             timestamps: timestamps ?? .hybrid,
             defaultRegion: defaultRegion,
-            gatewayPort: UInt16(ports.first("gateway")),
-            controlPort: UInt16(ports.first("control")),
-            globalPort: UInt16(ports.first("global")),
-            dnsPort: UInt16(ports.first("dns")),
-            firstPorts: ports.firsts,
+            gatewayPort: UInt16(ports.basePort(for: "gateway")),
+            controlPort: UInt16(ports.basePort(for: "control")),
+            globalPort: UInt16(ports.basePort(for: "global")),
+            dnsPort: UInt16(ports.basePort(for: "dns")),
+            basePorts: ports.basePorts,
             zoneLatency: self.network.zoneLatency,
             regionLinks: self.network.links
         )
         topology.routing = routing
-        topology.security = self.security(fields["security"])
+        topology.security = self.readSecuritySettings(fields["security"])
         self.checkHosts(fields["hosts"], with: topology.security)
-        topology.tables = self.tables(fields)
+        topology.tables = self.readTableSettings(fields)
         self.readModes(fields, into: &topology)
-        topology.replication = self.replication(fields["replication"])
+        topology.replication = self.readReplicationDelay(fields["replication"])
         guard self.errors.isEmpty else { return nil }
         topology.assignIDsAndPorts(self.regions, ports: ports, clocks: clocks, hosts: hosts)
         return topology
     }
 
-    private mutating func name(_ node: YAMLNode?) -> String {
+    private mutating func readClusterName(_ node: YAMLNode?) -> String {
         let max = TopologyLimits.clusterNameBytesMax
         let allowed =
             "lower-case letters, digits and hyphens, beginning with a letter, at most \(max) bytes"
         guard let node else {
             let name = self.defaultName
-            if !NameRule.isValidName(name, bytesMax: max) {
-                self.report(
-                    1,
+            if !TopologyNameValidator.isValidName(name, bytesMax: max) {
+                self.reportError(
+                    line: 1,
                     "the file name \(Self.quoted(name)) is not a valid cluster name; set 'name:' "
                         + "using \(allowed)"
                 )
             }
             return name
         }
-        guard let text = self.text(node, of: "name", allowed: allowed) else { return "" }
-        if !NameRule.isValidName(text, bytesMax: max) {
-            self.report(node.line, "name is \(Self.quoted(text)); expected \(allowed)")
+        guard let text = self.readString(node, of: "name", allowed: allowed) else { return "" }
+        if !TopologyNameValidator.isValidName(text, bytesMax: max) {
+            self.reportError(line: node.line, "name is \(Self.quoted(text)); expected \(allowed)")
         }
         return text
     }
 
-    private mutating func durability(_ node: YAMLNode?) -> Durability? {
+    private mutating func readDurability(_ node: YAMLNode?) -> Durability? {
         // The first release accepted `memory` and treated it as `process`.
         if node?.content == .scalar("memory") { return .process }
-        return self.choice(node, of: "durability", Durability.self)
+        return self.readEnum(node, of: "durability", as: Durability.self)
     }
 
-    private mutating func defaultRegion(_ node: YAMLNode?) -> RegionID {
+    private mutating func readDefaultRegion(_ node: YAMLNode?) -> RegionID {
         let allowed = "a region of this file"
-        guard let node, let text = self.text(node, of: "default-region", allowed: allowed) else {
+        guard let node, let text = self.readString(node, of: "default-region", allowed: allowed) else {
             return RegionID(0)
         }
         let index = self.regions.firstIndex { $0.name == text }
         guard let rank = index, rank <= Int(UInt8.max) else {
             guard self.hasAllRegions else { return RegionID(0) }
             let hint = self.regionSuggestion(for: text)
-            self.report(
-                node.line,
+            self.reportError(
+                line: node.line,
                 "default-region is \(Self.quoted(text)); expected \(allowed)\(hint)"
             )
             return RegionID(0)
@@ -199,8 +199,8 @@ extension TopologyReader {
 extension Topology {
     /// Gives regions their ranks, nodes their ids, and both their ports, in the order of the file.
     fileprivate mutating func assignIDsAndPorts(
-        _ drafts: [RegionDraft],
-        ports: PortsDraft,
+        _ drafts: [ParsedRegion],
+        ports: ParsedPortRanges,
         clocks: [String: ClockSettings],
         hosts: [String: String]
     ) {
@@ -216,11 +216,11 @@ extension Topology {
                         name: name,
                         region: region,
                         zone: draft.zone(ofNode: index),
-                        clientPort: UInt16(ports.first("nodes") + number),
-                        peerPort: UInt16(ports.first("peers") + number),
+                        clientPort: UInt16(ports.basePort(for: "nodes") + number),
+                        peerPort: UInt16(ports.basePort(for: "peers") + number),
                         clock: clocks[name] ?? .exact,
                         host: hosts[name],
-                        agentPort: UInt16(clamping: ports.first("agents") + number)
+                        agentPort: UInt16(clamping: ports.basePort(for: "agents") + number)
                     )
                 )
             }
@@ -230,9 +230,9 @@ extension Topology {
                     name: draft.name,
                     zones: draft.zones,
                     nodes: (firstNode..<self.nodes.count).map { NodeID(UInt16($0)) },
-                    port: UInt16(ports.first("regions") + rank),
+                    port: UInt16(ports.basePort(for: "regions") + rank),
                     clock: clocks[draft.name] ?? .exact,
-                    possibleZones: draft.namesZones ? draft.zones : RegionDraft.zonesDefault,
+                    possibleZones: draft.namesZones ? draft.zones : ParsedRegion.zonesDefault,
                     dax: draft.dax
                 )
             )
@@ -241,74 +241,74 @@ extension Topology {
 }
 
 extension TopologyReader {
-    fileprivate mutating func tables(_ fields: YAMLFields) -> TableTopology {
-        var tables = TableTopology()
-        let delay = self.duration(
+    fileprivate mutating func readTableSettings(_ fields: YAMLFields) -> ClusterTableSettings {
+        var tables = ClusterTableSettings()
+        let delay = self.readDuration(
             fields["control-plane-delay"],
             of: "control-plane-delay",
             max: TopologyLimits.controlPlaneDelayMax
         )
         let periods = TopologyLimits.expiryPeriods
-        tables.timeoutOverrides[.expiry] = self.duration(fields, "ttl-sweep", in: periods, "100ms to 86400s")
-        let bytes = self.size(
+        tables.timeoutOverrides[.expiry] = self.readDuration(fields, key: "ttl-sweep", in: periods, rangeText: "100ms to 86400s")
+        let bytes = self.readSize(
             fields,
-            "item-collection-limit",
+            key: "item-collection-limit",
             in: TopologyLimits.collectionBytes
         )
-        let reads = self.choice(fields["eventual-reads"], of: "eventual-reads", EventualReads.self)
+        let reads = self.readEnum(fields["eventual-reads"], of: "eventual-reads", as: EventualReadPolicy.self)
         if let delay { tables.controlPlaneDelay = delay }
-        tables.time = self.timeScale(fields["time"]) ?? .real
+        tables.time = self.readTimeScale(fields["time"]) ?? .real
         if let bytes { tables.collectionBytesMax = bytes }
         if let reads { tables.eventualReads = reads }
-        self.readStreams(fields, &tables)
-        let archived = self.size(fields, "backup-limit", in: TopologyLimits.streamBytes)
+        self.readStreamSettings(fields, into: &tables)
+        let archived = self.readSize(fields, key: "backup-limit", in: TopologyLimits.streamBytes)
         if let archived { tables.backupLimit = archived }
-        tables.s3Port = self.localPort(fields["s3"], of: "s3")
-        let span = self.duration(
+        tables.s3Port = self.readLocalPort(fields["s3"], of: "s3")
+        let span = self.readDuration(
             fields["export-period"],
             of: "export-period",
             max: tables.exportPeriod
         )
         if let span { tables.exportPeriod = span }
-        tables.capacity = self.capacity(fields["capacity"])
-        tables.splits = self.splits(fields, at: tables.capacity ?? .real)
+        tables.capacity = self.readCapacityScale(fields["capacity"])
+        tables.splits = self.readSplitLimits(fields, scale: tables.capacity ?? .real)
         return tables
     }
 
-    mutating func size(_ fields: YAMLFields, _ key: String, in range: ClosedRange<UInt64>)
+    mutating func readSize(_ fields: YAMLFields, key: String, in range: ClosedRange<UInt64>)
         -> UInt64?
     {
         let text = "\(range.lowerBound) to \(range.upperBound) bytes"
-        return self.quantity(fields[key], of: key, .size, in: range, text: text, Quantity.size)
+        return self.readQuantity(fields[key], of: key, kind: .size, in: range, rangeText: text, parse: Quantity.parseSize)
     }
 
-    private mutating func readStreams(_ fields: YAMLFields, _ tables: inout TableTopology) {
+    private mutating func readStreamSettings(_ fields: YAMLFields, into tables: inout ClusterTableSettings) {
         let (times, text) = (TopologyLimits.streamTimes, "100ms to 604800s")
-        tables.timeoutOverrides[.shardAge] = self.duration(fields, "shard-age", in: times, text)
-        tables.timeoutOverrides[.streamRetention] = self.duration(fields, "stream-retention", in: times, text)
-        let bytes = self.size(fields, "stream-limit", in: TopologyLimits.streamBytes)
+        tables.timeoutOverrides[.shardAge] = self.readDuration(fields, key: "shard-age", in: times, rangeText: text)
+        tables.timeoutOverrides[.streamRetention] = self.readDuration(fields, key: "stream-retention", in: times, rangeText: text)
+        let bytes = self.readSize(fields, key: "stream-limit", in: TopologyLimits.streamBytes)
         if let bytes { tables.streamBytesMax = bytes }
-        tables.kinesisPort = self.localPort(fields["kinesis"], of: "kinesis")
-        tables.sqsPort = self.localPort(fields["sqs"], of: "sqs")
-        tables.snsPort = self.localPort(fields["sns"], of: "sns")
-        tables.reservedConcurrency = self.reservedConcurrency(fields["reserved-concurrency"])
+        tables.kinesisPort = self.readLocalPort(fields["kinesis"], of: "kinesis")
+        tables.sqsPort = self.readLocalPort(fields["sqs"], of: "sqs")
+        tables.snsPort = self.readLocalPort(fields["sns"], of: "sns")
+        tables.reservedConcurrency = self.readReservedConcurrency(fields["reserved-concurrency"])
     }
 
-    private mutating func capacity(_ node: YAMLNode?) -> CapacityScale? {
+    private mutating func readCapacityScale(_ node: YAMLNode?) -> CapacityScale? {
         let allowed = "off, real, or a fraction of DynamoDB's limits from x0.0001 to x1"
         guard node?.content != .scalar("off") else { return nil }
-        return self.parsed(node, of: "capacity", allowed: allowed) { CapacityScale($0) }
+        return self.parseScalar(node, of: "capacity", allowed: allowed) { CapacityScale($0) }
     }
 
-    private mutating func localPort(_ node: YAMLNode?, of key: String) -> UInt16? {
+    private mutating func readLocalPort(_ node: YAMLNode?, of key: String) -> UInt16? {
         let allowed = "an address on this machine, such as http://localhost:4566"
-        return self.parsed(node, of: key, allowed: allowed) { text in
-            Self.localAddress(text).flatMap { $0.path.count <= 1 ? $0.port : nil }
+        return self.parseScalar(node, of: key, allowed: allowed) { text in
+            Self.parseLocalAddress(text).flatMap { $0.path.count <= 1 ? $0.port : nil }
         }
     }
 
     /// Splits an HTTP address on this machine into its port and its path, which may be empty.
-    static func localAddress(_ text: String) -> (port: UInt16, path: Substring)? {
+    static func parseLocalAddress(_ text: String) -> (port: UInt16, path: Substring)? {
         let starts = ["http://localhost:", "http://127.0.0.1:"]
         guard let start = starts.first(where: { text.hasPrefix($0) }) else { return nil }
         let rest = text.dropFirst(start.count)

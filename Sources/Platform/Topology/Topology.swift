@@ -19,7 +19,7 @@ public enum TimestampKind: String, CaseIterable, Sendable {
 }
 
 /// The replica that serves an eventually consistent read.
-public enum EventualReads: String, CaseIterable, Sendable {
+public enum EventualReadPolicy: String, CaseIterable, Sendable {
     /// Any replica, however far behind it is, which is all that DynamoDB guarantees.
     case any
     /// The leader's, as for strongly consistent reads: a client sees its own writes.
@@ -66,7 +66,7 @@ public struct Topology: Equatable, Sendable {
     }
 
     /// The first port of each port range.
-    struct FirstPorts: Equatable, Sendable {
+    struct BasePorts: Equatable, Sendable {
         var regions: UInt16
         var clients: UInt16
         var peers: UInt16
@@ -113,12 +113,12 @@ public struct Topology: Equatable, Sendable {
     /// The ports of the global endpoint's proxy and name server, even if it is off.
     public internal(set) var globalPort: UInt16
     public internal(set) var dnsPort: UInt16
-    var firstPorts: FirstPorts
+    var basePorts: BasePorts
     /// One-way delay between two zones of a region.
     public internal(set) var zoneLatency: Nanoseconds
     /// Directed, by ranks: row `from`, column `to`.
     var regionLinks: [[LinkSettings]]
-    public internal(set) var tables = TableTopology()
+    public internal(set) var tables = ClusterTableSettings()
     /// How long changes wait before they are sent to other regions.
     public internal(set) var replication = ReplicationDelay.none
     /// Nil when it has no global endpoint.
@@ -185,7 +185,7 @@ public struct Topology: Equatable, Sendable {
     }
 
     /// The round trip that the file asks for between two regions, without jitter.
-    public func roundTrip(_ source: RegionID, _ target: RegionID) -> Nanoseconds {
+    public func roundTripTime(from source: RegionID, to target: RegionID) -> Nanoseconds {
         self.linkSettings(from: source, to: target).latency
             + self.linkSettings(from: target, to: source).latency
     }
@@ -193,7 +193,7 @@ public struct Topology: Equatable, Sendable {
     // MARK: Placement
 
     /// The hash ring of a region with all its nodes.
-    public func ring(of region: RegionID) -> HashRing {
+    public func hashRing(of region: RegionID) -> HashRing {
         HashRing(
             self.region(region).nodes.map { id in
                 let node = self.node(id)
@@ -204,12 +204,12 @@ public struct Topology: Equatable, Sendable {
 
     /// The nodes of a region, each with its part of the ring in millionths.
     public func ringShares(in region: Region) -> [(node: Node, share: UInt32)] {
-        self.ring(of: region.id).ownership().map { (self.node($0), $1) }
+        self.hashRing(of: region.id).ownershipShares().map { (self.node($0), $1) }
     }
 }
 
 /// A topology's table settings.
-public struct TableTopology: Equatable, Sendable {
+public struct ClusterTableSettings: Equatable, Sendable {
     /// Whether table changes respond when complete, and reads observe their region's writes.
     public internal(set) var isImmediate = false
     /// How long tables and indexes stay in transitional states.
@@ -217,10 +217,10 @@ public struct TableTopology: Equatable, Sendable {
     /// The factor by which long timeouts are accelerated.
     public internal(set) var time = TimeScale.real
     /// The long timeouts that the file sets explicitly, which are not scaled.
-    var timeoutOverrides: [LongTimeout: Nanoseconds] = [:]
+    var timeoutOverrides: [ScalableTimeout: Nanoseconds] = [:]
     /// The size limit of an item collection in tables with local indexes.
     public internal(set) var collectionBytesMax: UInt64 = 10 << 30
-    public internal(set) var eventualReads: EventualReads = .any
+    public internal(set) var eventualReads: EventualReadPolicy = .any
     /// The storage limit for all streams of a node, in bytes.
     public internal(set) var streamBytesMax: UInt64 = 256 << 20
     /// The port of the local Kinesis to which tables stream changes.
@@ -237,27 +237,27 @@ public struct TableTopology: Equatable, Sendable {
     public internal(set) var s3Port: UInt16?
     /// The minimum period of an incremental export.
     public internal(set) var exportPeriod: Nanoseconds = .seconds(900)
-    public internal(set) var splits = SplitLimits()
+    public internal(set) var splits = PartitionSplitLimits()
     /// The fraction of DynamoDB's limits at which requests are throttled; nil disables throttling.
     public internal(set) var capacity: CapacityScale?
 
     /// The interval between a partition's TTL sweeps, by default at most a minute.
     public var expiryPeriod: Nanoseconds {
-        self.timeoutOverrides[.expiry] ?? min(self.time.span(of: .expiry), .seconds(60))
+        self.timeoutOverrides[.expiry] ?? min(self.time.scaledDuration(of: .expiry), .seconds(60))
     }
 
     /// The age at which a stream's shard rolls over.
-    public var shardAge: Nanoseconds { self.timeoutOverrides[.shardAge] ?? self.time.span(of: .shardAge) }
+    public var shardAge: Nanoseconds { self.timeoutOverrides[.shardAge] ?? self.time.scaledDuration(of: .shardAge) }
 
     /// How long a shard is retained after it rolls over.
     public var streamRetention: Nanoseconds {
-        self.timeoutOverrides[.streamRetention] ?? self.time.span(of: .streamRetention)
+        self.timeoutOverrides[.streamRetention] ?? self.time.scaledDuration(of: .streamRetention)
     }
 }
 
 extension Topology {
     /// Returns this topology with another time scale; nil keeps the current one.
-    public func scaled(by time: TimeScale?) -> Topology {
+    public func withTimeScale(_ time: TimeScale?) -> Topology {
         var topology = self
         topology.tables.time = time ?? self.tables.time
         return topology

@@ -55,7 +55,7 @@ public struct TopologyError: Error, Equatable, Sendable {
 }
 
 /// Finds the known word that a user probably meant.
-public enum Suggestion {
+public enum SpellingSuggestion {
     /// The length above which words are not checked for typos.
     private static let bytesMax = 40
 
@@ -79,7 +79,7 @@ public enum Suggestion {
     }
 
     /// `; did you mean 'x'?` or, without a near word, the given text.
-    public static func suffix(
+    public static func didYouMeanSuffix(
         for word: String,
         among candidates: [String],
         otherwise: String

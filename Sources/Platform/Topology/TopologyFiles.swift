@@ -23,8 +23,8 @@ public struct TopologyFiles: Sendable {
     /// Resolves a path or a topology's name to a file.
     ///
     /// - Throws: an error that lists the available topologies.
-    public func path(of nameOrPath: String) throws(TopologyError) -> String {
-        if nameOrPath.isEmpty { throw self.unknown(nameOrPath) }
+    public func resolvePath(of nameOrPath: String) throws(TopologyError) -> String {
+        if nameOrPath.isEmpty { throw self.notFoundError(nameOrPath) }
         if Self.isFolder(nameOrPath) == false { return nameOrPath }
         if nameOrPath.contains("/") || nameOrPath.hasSuffix(".yaml") || nameOrPath.hasSuffix(".yml")
         {
@@ -35,14 +35,14 @@ public struct TopologyFiles: Sendable {
             let path = "\(folder)/\(nameOrPath).yaml"
             if Self.isFolder(path) == false { return path }
         }
-        throw self.unknown(nameOrPath)
+        throw self.notFoundError(nameOrPath)
     }
 
     /// Names of all topologies in the folders, sorted, each once.
     public var names: [String] {
         var names: Set<String> = []
         for folder in self.folders {
-            names.formUnion(BuiltInFiles.names(in: folder).map { String($0.dropLast(5)) })
+            names.formUnion(BuiltInFiles.fileNames(in: folder).map { String($0.dropLast(5)) })
             guard let stream = opendir(folder) else { continue }
             defer { closedir(stream) }
             while let entry = readdir(stream) {
@@ -57,11 +57,11 @@ public struct TopologyFiles: Sendable {
         return names.sorted()
     }
 
-    private func unknown(_ name: String) -> TopologyError {
+    private func notFoundError(_ name: String) -> TopologyError {
         let names = self.names
         let folders = self.folders.joined(separator: ", ")
         let known = names.joined(separator: ", ")
-        let hint = Suggestion.suffix(for: name, among: names, otherwise: "")
+        let hint = SpellingSuggestion.didYouMeanSuffix(for: name, among: names, otherwise: "")
         return TopologyError(
             path: "topology \(TopologyReader.quoted(name))",
             names.isEmpty
@@ -73,7 +73,7 @@ public struct TopologyFiles: Sendable {
     // MARK: Files
 
     /// Reads a topology file as UTF-8 with LF line endings.
-    public static func bytes(of path: String) throws(TopologyError) -> [UInt8] {
+    public static func readFile(at path: String) throws(TopologyError) -> [UInt8] {
         let limit = InputLimit("a topology", mebibytes: YAMLRules.topology.bytesMax >> 20)
         do { return try TextFile(path, limit: limit).bytes } catch { throw TopologyError(error) }
     }
@@ -117,7 +117,7 @@ public struct TopologySource: Sendable {
         defaultName: String? = nil,
         files: TopologyFiles = .standard
     ) throws(TopologyError) {
-        let path = try files.path(of: nameOrPath)
-        try self.init(yaml: try TopologyFiles.bytes(of: path), path: path, defaultName: defaultName)
+        let path = try files.resolvePath(of: nameOrPath)
+        try self.init(yaml: try TopologyFiles.readFile(at: path), path: path, defaultName: defaultName)
     }
 }

@@ -2,7 +2,7 @@ import Primitives
 import YAML
 
 /// Validates names, which are used in port labels, directories and command-line arguments.
-enum NameRule {
+enum TopologyNameValidator {
     /// Lower-case letters, digits and hyphens, beginning with a letter and not ending in a hyphen.
     static func isValidName(_ text: String, bytesMax: Int) -> Bool {
         let bytes = Array(text.utf8)
@@ -24,7 +24,7 @@ enum NameRule {
 }
 
 /// A region as written, before ids and ports are known.
-struct RegionDraft {
+struct ParsedRegion {
     var name: String
     var line: Int
     var zones: [String]
@@ -54,93 +54,93 @@ extension TopologyReader {
 
     // MARK: Regions
 
-    mutating func regions(_ node: YAMLNode?, line: Int) -> [RegionDraft] {
+    mutating func readRegions(_ node: YAMLNode?, line: Int) -> [ParsedRegion] {
         guard let node else {
-            self.report(line, "no regions; expected \(Self.regionsForm)")
+            self.reportError(line: line, "no regions; expected \(Self.regionsForm)")
             return []
         }
         guard case .sequence(let items) = node.content, !items.isEmpty else {
-            let found = node.content == .sequence([]) ? "an empty list" : Self.describe(node)
-            self.report(node.line, "regions is \(found); expected \(Self.regionsForm)")
+            let found = node.content == .sequence([]) ? "an empty list" : Self.describeNode(node)
+            self.reportError(line: node.line, "regions is \(found); expected \(Self.regionsForm)")
             return []
         }
-        var regions: [RegionDraft] = []
+        var regions: [ParsedRegion] = []
         let max = TopologyLimits.regionsMax
         if items.count > max {
-            self.report(node.line, "\(items.count) regions; expected at most \(max)")
+            self.reportError(line: node.line, "\(items.count) regions; expected at most \(max)")
         }
         for item in items.prefix(max) {
-            guard let region = self.region(item) else { continue }
+            guard let region = self.readRegion(item) else { continue }
             if let first = regions.first(where: { $0.name == region.name }) {
-                self.report(
-                    region.line,
+                self.reportError(
+                    line: region.line,
                     "duplicate region '\(region.name)', first on line \(first.line)"
                 )
             } else {
                 regions.append(region)
             }
         }
-        self.checkCounts(regions, line: node.line)
-        self.checkNames(regions)
+        self.checkNodeCount(regions, line: node.line)
+        self.checkNameCollisions(regions)
         return regions
     }
 
-    private mutating func region(_ node: YAMLNode) -> RegionDraft? {
+    private mutating func readRegion(_ node: YAMLNode) -> ParsedRegion? {
         if case .scalar = node.content {
-            guard let name = self.regionName(node) else { return nil }
-            return RegionDraft(
+            guard let name = self.readRegionName(node) else { return nil }
+            return ParsedRegion(
                 name: name,
                 line: node.line,
-                zones: RegionDraft.zonesDefault,
-                nodeCount: RegionDraft.nodesDefault,
+                zones: ParsedRegion.zonesDefault,
+                nodeCount: ParsedRegion.nodesDefault,
                 dax: self.commonDax
             )
         }
-        guard let fields = self.fields(node, of: "a region", known: Self.regionKeys) else {
+        guard let fields = self.readFields(node, of: "a region", known: Self.regionKeys) else {
             return nil
         }
         guard let nameNode = fields["name"] else {
-            self.report(node.line, "a region without 'name'; expected \(Self.nameForm)")
+            self.reportError(line: node.line, "a region without 'name'; expected \(Self.nameForm)")
             return nil
         }
-        let name = self.regionName(nameNode)
+        let name = self.readRegionName(nameNode)
         let label = name ?? "the region"
-        let count = self.integer(
+        let count = self.readInteger(
             fields["nodes"],
             of: "nodes of \(label)",
             in: 1...TopologyLimits.nodesPerRegionMax
         )
         var zones: [String]?
-        if let node = fields["zones"] { zones = self.zones(node, of: label) }
-        let nodeCount = count ?? zones?.count ?? RegionDraft.nodesDefault
+        if let node = fields["zones"] { zones = self.readZones(node, of: label) }
+        let nodeCount = count ?? zones?.count ?? ParsedRegion.nodesDefault
         if let zones, let node = fields["zones"], let empty = zones.dropFirst(nodeCount).first {
-            self.report(
-                node.line,
+            self.reportError(
+                line: node.line,
                 "zone '\(empty)' of \(label) gets no node, as the region has \(nodeCount); "
                     + "expected at most as many zones as nodes"
             )
         }
-        let dax = self.dax(fields["dax"], over: self.commonDax)
+        let dax = self.readDaxSettings(fields["dax"], overriding: self.commonDax)
         guard let name else { return nil }
-        return RegionDraft(
+        return ParsedRegion(
             name: name,
             line: nameNode.line,
-            zones: zones ?? Array(RegionDraft.zonesDefault.prefix(nodeCount)),
+            zones: zones ?? Array(ParsedRegion.zonesDefault.prefix(nodeCount)),
             nodeCount: nodeCount,
             namesZones: zones != nil,
             dax: dax
         )
     }
 
-    private mutating func regionName(_ node: YAMLNode) -> String? {
+    private mutating func readRegionName(_ node: YAMLNode) -> String? {
         let max = TopologyLimits.regionNameBytesMax
         let allowed = "a name of \(Self.nameForm), at most \(max) bytes"
-        return self.parsed(node, of: "a region's name", allowed: allowed) {
-            NameRule.isValidName($0, bytesMax: max) ? $0 : nil
+        return self.parseScalar(node, of: "a region's name", allowed: allowed) {
+            TopologyNameValidator.isValidName($0, bytesMax: max) ? $0 : nil
         }
     }
 
-    private mutating func zones(_ node: YAMLNode, of region: String) -> [String]? {
+    private mutating func readZones(_ node: YAMLNode, of region: String) -> [String]? {
         let max = TopologyLimits.zonesPerRegionMax
         let allowed =
             "a list of 1 to \(max) names of at most \(TopologyLimits.zoneNameBytesMax) "
@@ -151,19 +151,19 @@ extension TopologyReader {
             if case .sequence(let items) = node.content {
                 found = "a list of \(items.count)"
             } else {
-                found = Self.describe(node)
+                found = Self.describeNode(node)
             }
-            self.report(node.line, "\(name) is \(found); expected \(allowed)")
+            self.reportError(line: node.line, "\(name) is \(found); expected \(allowed)")
             return nil
         }
         var zones: [String] = []
         for item in items {
-            let text = self.parsed(item, of: "a zone of \(region)", allowed: allowed) {
-                NameRule.isValidZone($0) ? $0 : nil
+            let text = self.parseScalar(item, of: "a zone of \(region)", allowed: allowed) {
+                TopologyNameValidator.isValidZone($0) ? $0 : nil
             }
             guard let text else { continue }
             if zones.contains(text) {
-                self.report(item.line, "duplicate zone '\(text)' in \(region)")
+                self.reportError(line: item.line, "duplicate zone '\(text)' in \(region)")
             } else {
                 zones.append(text)
             }
@@ -171,20 +171,20 @@ extension TopologyReader {
         return zones.isEmpty ? nil : zones
     }
 
-    private mutating func checkCounts(_ regions: [RegionDraft], line: Int) {
+    private mutating func checkNodeCount(_ regions: [ParsedRegion], line: Int) {
         let nodes = regions.reduce(0) { $0 + $1.nodeCount }
         if nodes > TopologyLimits.nodesMax {
-            self.report(line, "\(nodes) nodes; expected at most \(TopologyLimits.nodesMax)")
+            self.reportError(line: line, "\(nodes) nodes; expected at most \(TopologyLimits.nodesMax)")
         }
     }
 
     /// Rejects a node with the name of a region, which would be ambiguous in commands.
-    private mutating func checkNames(_ regions: [RegionDraft]) {
+    private mutating func checkNameCollisions(_ regions: [ParsedRegion]) {
         let names = Set(regions.map(\.name))
         for region in regions {
             for name in region.nodeNames where names.contains(name) {
-                self.report(
-                    region.line,
+                self.reportError(
+                    line: region.line,
                     "node '\(name)' of region '\(region.name)' has the same name as a region; "
                         + "rename one of the regions"
                 )
@@ -194,11 +194,11 @@ extension TopologyReader {
 
     // MARK: Replication
 
-    mutating func replicationFactor(_ node: YAMLNode?) -> Int {
+    mutating func readReplicationFactor(_ node: YAMLNode?) -> Int {
         let range = 1...TopologyLimits.replicationFactorMax
         var factor = 3
         if let node {
-            guard let value = self.integer(node, of: "replication-factor", in: range) else {
+            guard let value = self.readInteger(node, of: "replication-factor", in: range) else {
                 return factor
             }
             factor = value
@@ -206,8 +206,8 @@ extension TopologyReader {
         for region in self.regions where region.nodeCount < factor {
             let source = node == nil ? " (the default)" : ""
             let nodes = region.nodeCount == 1 ? "1 node" : "\(region.nodeCount) nodes"
-            self.report(
-                node?.line ?? region.line,
+            self.reportError(
+                line: node?.line ?? region.line,
                 "replication-factor is \(factor)\(source) and region '\(region.name)' has "
                     + "\(nodes); expected at most the node count of the smallest region"
             )
@@ -218,52 +218,52 @@ extension TopologyReader {
     // MARK: Clocks
 
     /// Reads clocks by region and node name; node settings override region settings.
-    mutating func clocks(_ node: YAMLNode?) -> [String: ClockSettings] {
-        guard let node, let entries = self.entries(node, of: "clocks", under: " under clocks")
+    mutating func readClocks(_ node: YAMLNode?) -> [String: ClockSettings] {
+        guard let node, let entries = self.readEntries(node, of: "clocks", under: " under clocks")
         else { return [:] }
         let nodeNames = self.regions.flatMap(\.nodeNames)
         var clocks: [String: ClockSettings] = [:]
         // Regions before nodes, whatever the order of the file.
         for entry in entries {
             guard let region = self.regions.first(where: { $0.name == entry.key }) else { continue }
-            let clock = self.clock(entry, over: .exact)
+            let clock = self.readClockSettings(entry, overriding: .exact)
             clocks[region.name] = clock
             for name in region.nodeNames { clocks[name] = clock }
         }
         for entry in entries where !self.regions.contains(where: { $0.name == entry.key }) {
             guard nodeNames.contains(entry.key) else {
-                self.reportUnknown(entry, under: "clocks")
+                self.reportUnknownTarget(entry, under: "clocks")
                 continue
             }
-            clocks[entry.key] = self.clock(entry, over: clocks[entry.key] ?? .exact)
+            clocks[entry.key] = self.readClockSettings(entry, overriding: clocks[entry.key] ?? .exact)
         }
         return clocks
     }
 
-    private mutating func clock(_ entry: YAMLEntry, over base: ClockSettings) -> ClockSettings {
+    private mutating func readClockSettings(_ entry: YAMLEntry, overriding base: ClockSettings) -> ClockSettings {
         var clock = base
         let name = "the clock of \(entry.key)"
-        guard let fields = self.fields(entry.value, of: name, known: Self.clockKeys) else {
+        guard let fields = self.readFields(entry.value, of: name, known: Self.clockKeys) else {
             return clock
         }
         let offsetMax = Int64(TopologyLimits.clockOffsetMax)
-        let offset = self.quantity(
+        let offset = self.readQuantity(
             fields["offset"],
             of: "offset of \(entry.key)",
-            .signedDuration,
+            kind: .signedDuration,
             in: -offsetMax...offsetMax,
-            text: "-168h to +168h",
-            Quantity.signedDuration
+            rangeText: "-168h to +168h",
+            parse: Quantity.parseSignedDuration
         )
         if let offset { clock.offsetNanoseconds = offset }
         let driftMax = TopologyLimits.driftPPMMax
-        let drift = self.quantity(
+        let drift = self.readQuantity(
             fields["drift"],
             of: "drift of \(entry.key)",
-            .drift,
+            kind: .drift,
             in: -driftMax...driftMax,
-            text: "-\(driftMax)ppm to +\(driftMax)ppm",
-            Quantity.drift
+            rangeText: "-\(driftMax)ppm to +\(driftMax)ppm",
+            parse: Quantity.parseDrift
         )
         if let drift { clock.driftPPM = drift }
         return clock

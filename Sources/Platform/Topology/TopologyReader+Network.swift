@@ -2,7 +2,7 @@ import Primitives
 import YAML
 
 /// The network as written: directed links between regions by rank, and the delay between zones.
-struct NetworkDraft {
+struct ParsedNetwork {
     var links: [[LinkSettings]]
     var zoneLatency: Nanoseconds = 0
 
@@ -12,7 +12,7 @@ struct NetworkDraft {
     }
 
     /// Changes every link between two different regions.
-    mutating func changeAll(_ change: (inout LinkSettings) -> Void) {
+    mutating func updateAllLinks(_ change: (inout LinkSettings) -> Void) {
         for source in self.links.indices {
             for target in self.links.indices where source != target {
                 change(&self.links[source][target])
@@ -38,43 +38,43 @@ extension TopologyReader {
 
     /// Reads the key `network`.
     mutating func readNetwork(_ node: YAMLNode?) {
-        self.network = NetworkDraft(regionCount: self.regions.count)
+        self.network = ParsedNetwork(regionCount: self.regions.count)
         guard let node else { return self.applyMeasuredLatencies() }
-        guard let fields = self.fields(node, of: "network", known: Self.networkKeys) else { return }
+        guard let fields = self.readFields(node, of: "network", known: Self.networkKeys) else { return }
         let matrix = fields["round-trip"]
-        switch self.latencySource(fields["latency"], hasMatrix: matrix != nil) {
-        case .aws: self.applyMeasuredLatencies(except: Self.pairs(in: matrix))
-        case .uniform(let latency): self.network.changeAll { $0.latency = latency }
+        switch self.readLatencySource(fields["latency"], hasMatrix: matrix != nil) {
+        case .aws: self.applyMeasuredLatencies(except: Self.regionPairs(in: matrix))
+        case .uniform(let latency): self.network.updateAllLinks { $0.latency = latency }
         case .none: break
         case .matrix:
-            let pairs = Self.pairs(in: matrix)
+            let pairs = Self.regionPairs(in: matrix)
             for (index, from) in self.regions.enumerated() {
                 for to in self.regions[(index + 1)...] where !pairs.contains([from.name, to.name]) {
                     self.reportMissingRoundTrip(from: from, to: to, line: matrix?.line)
                 }
             }
         }
-        if let matrix { self.applyMatrix(matrix) }
-        self.network.zoneLatency = self.duration(fields["zones"], of: "zones") ?? 0
-        let common = self.linkOverrides(fields, of: "")
-        self.network.changeAll { common.apply(to: &$0) }
-        if let links = fields["links"] { self.applyLinks(links) }
+        if let matrix { self.applyRoundTripMatrix(matrix) }
+        self.network.zoneLatency = self.readDuration(fields["zones"], of: "zones") ?? 0
+        let common = self.readLinkOverrides(fields, of: "")
+        self.network.updateAllLinks { common.apply(to: &$0) }
+        if let links = fields["links"] { self.applyLinkOverrides(links) }
     }
 
     // MARK: Delays between regions
 
-    private mutating func latencySource(_ node: YAMLNode?, hasMatrix: Bool) -> LatencySource {
+    private mutating func readLatencySource(_ node: YAMLNode?, hasMatrix: Bool) -> LatencySource {
         guard let node else { return hasMatrix ? .matrix : .aws }
         let allowed = "aws (measured round trips), none, or a one-way delay such as 35ms"
-        guard let text = self.text(node, of: "latency", allowed: allowed) else { return .none }
+        guard let text = self.readString(node, of: "latency", allowed: allowed) else { return .none }
         if text == "aws" { return .aws }
         if text == "none" { return .none }
         guard text.utf8.first.map({ $0 >= 0x30 && $0 <= 0x39 }) == true else {
             let hint = self.suggestionSuffix(for: text, among: ["aws", "none"], otherwise: "")
-            self.report(node.line, "latency is \(Self.quoted(text)); expected \(allowed)\(hint)")
+            self.reportError(line: node.line, "latency is \(Self.quoted(text)); expected \(allowed)\(hint)")
             return .none
         }
-        return self.duration(node, of: "latency").map { .uniform($0) } ?? .none
+        return self.readDuration(node, of: "latency").map { .uniform($0) } ?? .none
     }
 
     /// Sets each direction's latency to half of the measured round trip.
@@ -83,13 +83,13 @@ extension TopologyReader {
     private mutating func applyMeasuredLatencies(except pairs: Set<[String]> = []) {
         // Parsing the measurements would only delay the start of a single region.
         guard self.regions.count > 1 else { return }
-        for region in self.regions where !RegionDistances.regions.contains(region.name) {
+        for region in self.regions where !RegionLatencies.regions.contains(region.name) {
             let others = self.regions.filter { $0.name != region.name }
             guard let other = others.first(where: { !pairs.contains([region.name, $0.name]) })
             else { continue }
-            let hint = self.suggestionSuffix(for: region.name, among: RegionDistances.regions, otherwise: "")
-            self.report(
-                region.line,
+            let hint = self.suggestionSuffix(for: region.name, among: RegionLatencies.regions, otherwise: "")
+            self.reportError(
+                line: region.line,
                 "no round trip from '\(region.name)' to '\(other.name)' is known (latency: aws); "
                     + "use AWS region names, or under network set 'round-trip' for each such "
                     + "pair or a different 'latency'\(hint)"
@@ -97,14 +97,14 @@ extension TopologyReader {
         }
         for (source, from) in self.regions.enumerated() {
             for (target, to) in self.regions.enumerated() where source != target {
-                guard let roundTrip = RegionDistances.roundTrip(from.name, to.name) else { continue }
+                guard let roundTrip = RegionLatencies.roundTripTime(from: from.name, to: to.name) else { continue }
                 self.network.links[source][target].latency = roundTrip / 2
             }
         }
     }
 
     /// Every pair that a round-trip matrix names, both ways round.
-    private static func pairs(in matrix: YAMLNode?) -> Set<[String]> {
+    private static func regionPairs(in matrix: YAMLNode?) -> Set<[String]> {
         guard let matrix, case .mapping(let rows) = matrix.content else { return [] }
         var pairs: Set<[String]> = []
         for row in rows {
@@ -114,37 +114,37 @@ extension TopologyReader {
         return pairs
     }
 
-    private mutating func reportMissingRoundTrip(from: RegionDraft, to: RegionDraft, line: Int?) {
-        self.report(
-            line,
+    private mutating func reportMissingRoundTrip(from: ParsedRegion, to: ParsedRegion, line: Int?) {
+        self.reportError(
+            line: line,
             "round-trip lacks \(from.name) to \(to.name); list every pair, or set 'latency' as "
                 + "the default"
         )
     }
 
-    private mutating func applyMatrix(_ matrix: YAMLNode) {
+    private mutating func applyRoundTripMatrix(_ matrix: YAMLNode) {
         let context = " under round-trip"
-        guard let rows = self.entries(matrix, of: "round-trip", under: context) else { return }
+        guard let rows = self.readEntries(matrix, of: "round-trip", under: context) else { return }
         var lines: [[Int]: Int] = [:]
         for row in rows {
             let source = self.regionIndex(row.key, line: row.line, context: context)
-            guard let cells = self.entries(row.value, of: "'\(row.key)'\(context)", under: context)
+            guard let cells = self.readEntries(row.value, of: "'\(row.key)'\(context)", under: context)
             else { continue }
             for cell in cells {
                 let target = self.regionIndex(cell.key, line: cell.line, context: context)
                 let name = "round-trip \(row.key) to \(cell.key)"
-                let value = self.duration(cell.value, of: name, max: TopologyLimits.roundTripMax)
+                let value = self.readDuration(cell.value, of: name, max: TopologyLimits.roundTripMax)
                 guard let source, let target else { continue }
                 guard source != target else {
-                    self.report(
-                        cell.line,
+                    self.reportError(
+                        line: cell.line,
                         "\(name) connects a region to itself; expected two different regions"
                     )
                     continue
                 }
                 if let first = lines[[min(source, target), max(source, target)]] {
-                    self.report(
-                        cell.line,
+                    self.reportError(
+                        line: cell.line,
                         "duplicate \(name), first on line \(first); a round trip covers both "
                             + "directions (use 'links' for one direction)"
                     )
@@ -161,7 +161,7 @@ extension TopologyReader {
         if let index = self.regions.firstIndex(where: { $0.name == name }) { return index }
         guard self.hasAllRegions else { return nil }
         let hint = self.regionSuggestion(for: name)
-        self.report(line, "unknown region \(Self.quoted(name))\(context)\(hint)")
+        self.reportError(line: line, "unknown region \(Self.quoted(name))\(context)\(hint)")
         return nil
     }
 
@@ -182,69 +182,69 @@ extension TopologyReader {
         }
     }
 
-    private mutating func linkOverrides(_ fields: YAMLFields, of link: String) -> LinkOverrides {
+    private mutating func readLinkOverrides(_ fields: YAMLFields, of link: String) -> LinkOverrides {
         var quality = LinkOverrides()
-        quality.jitter = self.duration(fields["jitter"], of: "jitter" + link)
+        quality.jitter = self.readDuration(fields["jitter"], of: "jitter" + link)
         let lossMax = TopologyLimits.lossPerMillionMax
-        quality.lossPerMillion = self.quantity(
+        quality.lossPerMillion = self.readQuantity(
             fields["loss"],
             of: "loss" + link,
-            .ratio,
+            kind: .ratio,
             in: 0...lossMax,
-            text: "0% to \(Quantity.text(partsPerMillion: lossMax))",
-            Quantity.partsPerMillion
+            rangeText: "0% to \(Quantity.format(partsPerMillion: lossMax))",
+            parse: Quantity.parsePartsPerMillion
         )
         let range = TopologyLimits.bandwidthRange
-        let low = Quantity.text(bandwidth: range.lowerBound)
-        let high = Quantity.text(bandwidth: range.upperBound)
-        quality.bandwidth = self.quantity(
+        let low = Quantity.format(bandwidth: range.lowerBound)
+        let high = Quantity.format(bandwidth: range.upperBound)
+        quality.bandwidth = self.readQuantity(
             fields["bandwidth"],
             of: "bandwidth" + link,
-            .bandwidth,
+            kind: .bandwidth,
             in: range,
-            text: "\(low) to \(high)",
-            Quantity.bandwidth
+            rangeText: "\(low) to \(high)",
+            parse: Quantity.parseBandwidth
         )
         return quality
     }
 
-    private mutating func applyLinks(_ node: YAMLNode) {
+    private mutating func applyLinkOverrides(_ node: YAMLNode) {
         guard case .sequence(let items) = node.content else {
-            self.report(
-                node.line,
-                "links is \(Self.describe(node)); expected a list such as "
+            self.reportError(
+                line: node.line,
+                "links is \(Self.describeNode(node)); expected a list such as "
                     + "[{from: us-east-1, to: eu-west-1, loss: 1%}]"
             )
             return
         }
         var lines: [[Int]: Int] = [:]
         for item in items {
-            guard let fields = self.fields(item, of: "a link", known: Self.linkKeys) else {
+            guard let fields = self.readFields(item, of: "a link", known: Self.linkKeys) else {
                 continue
             }
-            let source = self.linkEndpoint("from", in: fields, of: item)
-            let target = self.linkEndpoint("to", in: fields, of: item)
-            var quality = self.linkOverrides(fields, of: " of a link")
-            quality.latency = self.duration(fields["latency"], of: "latency of a link")
+            let source = self.readLinkEndpoint("from", in: fields, of: item)
+            let target = self.readLinkEndpoint("to", in: fields, of: item)
+            var quality = self.readLinkOverrides(fields, of: " of a link")
+            quality.latency = self.readDuration(fields["latency"], of: "latency of a link")
             if !fields.entries.contains(where: { $0.key != "from" && $0.key != "to" }) {
-                self.report(
-                    item.line,
+                self.reportError(
+                    line: item.line,
                     "a link that changes nothing; set at least one of latency, jitter, loss, "
                         + "bandwidth"
                 )
             }
             guard let source, let target else { continue }
             guard source != target else {
-                self.report(
-                    item.line,
+                self.reportError(
+                    line: item.line,
                     "a link from a region to itself; expected two different regions"
                 )
                 continue
             }
             if let first = lines[[source, target]] {
                 let pair = "\(self.regions[source].name) to \(self.regions[target].name)"
-                self.report(
-                    item.line,
+                self.reportError(
+                    line: item.line,
                     "duplicate link \(pair), first on line \(first)"
                 )
                 continue
@@ -254,12 +254,12 @@ extension TopologyReader {
         }
     }
 
-    private mutating func linkEndpoint(_ key: String, in fields: YAMLFields, of link: YAMLNode) -> Int? {
+    private mutating func readLinkEndpoint(_ key: String, in fields: YAMLFields, of link: YAMLNode) -> Int? {
         guard let node = fields[key] else {
-            self.report(link.line, "a link without '\(key)'; expected a region of this file")
+            self.reportError(line: link.line, "a link without '\(key)'; expected a region of this file")
             return nil
         }
-        let name = self.text(node, of: "'\(key)' of a link", allowed: "a region of this file")
+        let name = self.readString(node, of: "'\(key)' of a link", allowed: "a region of this file")
         guard let name else { return nil }
         return self.regionIndex(name, line: node.line, context: " in a link")
     }

@@ -2,7 +2,7 @@ import Primitives
 import YAML
 
 /// The first port of each kind of listener, and the line that sets it.
-struct PortsDraft {
+struct ParsedPortRanges {
     /// The consecutive ports that one key configures.
     struct PortRange {
         var key: String
@@ -31,8 +31,8 @@ struct PortsDraft {
         daxCount: Int = 0,
         isRouted: Bool = false,
         hasHosts: Bool = false
-    ) -> PortsDraft {
-        PortsDraft(ranges: [
+    ) -> ParsedPortRanges {
+        ParsedPortRanges(ranges: [
             PortRange(key: "gateway", first: 8_000, count: 1),
             PortRange(key: "regions", first: 8_001, count: regionCount),
             PortRange(key: "nodes", first: 8_100, count: nodeCount),
@@ -45,26 +45,26 @@ struct PortsDraft {
         ])
     }
 
-    func first(_ key: String) -> Int { self.ranges.first { $0.key == key }?.first ?? 0 }
+    func basePort(for key: String) -> Int { self.ranges.first { $0.key == key }?.first ?? 0 }
 
-    var firsts: Topology.FirstPorts {
-        Topology.FirstPorts(
-            regions: UInt16(self.first("regions")),
-            clients: UInt16(self.first("nodes")),
-            peers: UInt16(self.first("peers")),
-            dax: UInt16(self.first("dax")),
-            agents: UInt16(self.first("agents"))
+    var basePorts: Topology.BasePorts {
+        Topology.BasePorts(
+            regions: UInt16(self.basePort(for: "regions")),
+            clients: UInt16(self.basePort(for: "nodes")),
+            peers: UInt16(self.basePort(for: "peers")),
+            dax: UInt16(self.basePort(for: "dax")),
+            agents: UInt16(self.basePort(for: "agents"))
         )
     }
 }
 
 extension TopologyReader {
     /// Reads the port ranges, which have one port per region or node and must not overlap.
-    mutating func ports(_ node: YAMLNode?, line: Int, isRouted: Bool, hasHosts: Bool)
-        -> PortsDraft
+    mutating func readPorts(_ node: YAMLNode?, line: Int, isRouted: Bool, hasHosts: Bool)
+        -> ParsedPortRanges
     {
         let nodeCount = self.regions.reduce(0) { $0 + $1.nodeCount }
-        var draft = PortsDraft.defaults(
+        var draft = ParsedPortRanges.defaults(
             regionCount: max(self.regions.count, 1),
             nodeCount: max(nodeCount, 1),
             daxCount: self.regions.lastIndex { $0.dax != nil }.map { $0 + 1 } ?? 0,
@@ -73,33 +73,33 @@ extension TopologyReader {
         )
         if let node {
             let keys = draft.ranges.map(\.key)
-            guard let fields = self.fields(node, of: "ports", known: keys) else { return draft }
+            guard let fields = self.readFields(node, of: "ports", known: keys) else { return draft }
             for index in draft.ranges.indices {
                 let key = draft.ranges[index].key
                 let value = fields[key]
-                let port = self.integer(value, of: "port of \(key)", in: TopologyLimits.ports)
+                let port = self.readInteger(value, of: "port of \(key)", in: TopologyLimits.ports)
                 guard let port else { continue }
                 draft.ranges[index].first = port
                 draft.ranges[index].line = value?.line
             }
         }
-        self.checkRanges(draft.ranges.filter { $0.count > 0 }, line: node?.line ?? line)
+        self.checkPortRanges(draft.ranges.filter { $0.count > 0 }, line: node?.line ?? line)
         return draft
     }
 
-    private mutating func checkRanges(_ ranges: [PortsDraft.PortRange], line: Int) {
+    private mutating func checkPortRanges(_ ranges: [ParsedPortRanges.PortRange], line: Int) {
         let highest = TopologyLimits.ports.upperBound
         for range in ranges where range.last > highest {
-            self.report(
-                range.line ?? line,
+            self.reportError(
+                line: range.line ?? line,
                 "ports of \(range.text) exceed \(highest); use a lower first port"
             )
         }
         for (index, range) in ranges.enumerated() {
             for other in ranges[..<index] where range.overlaps(other) {
                 let latestLine = max(range.line ?? 0, other.line ?? 0)
-                self.report(
-                    latestLine == 0 ? line : latestLine,
+                self.reportError(
+                    line: latestLine == 0 ? line : latestLine,
                     "ports of \(other.text) and of \(range.text) overlap; set 'ports' to separate "
                         + "ranges"
                 )

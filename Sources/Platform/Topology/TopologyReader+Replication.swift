@@ -18,22 +18,22 @@ extension ReplicationDelay {
         }
         let parts = text.split(separator: "+", omittingEmptySubsequences: false).map(String.init)
         guard parts.count <= 2 else { throw .malformed }
-        self.init(delay: try Quantity.duration(parts[0]))
-        if parts.count == 2 { self.jitter = try Quantity.duration(parts[1]) }
+        self.init(delay: try Quantity.parseDuration(parts[0]))
+        if parts.count == 2 { self.jitter = try Quantity.parseDuration(parts[1]) }
         guard max(self.delay, self.jitter) <= TopologyLimits.latencyMax else { throw .tooLarge }
     }
 
     /// The form that ``init(text:)`` parses.
     public var text: String {
         if self.isNone { return "none" }
-        let delay = Quantity.text(nanoseconds: self.delay)
-        return self.jitter == 0 ? delay : "\(delay)+\(Quantity.text(nanoseconds: self.jitter))"
+        let delay = Quantity.format(nanoseconds: self.delay)
+        return self.jitter == 0 ? delay : "\(delay)+\(Quantity.format(nanoseconds: self.jitter))"
     }
 }
 
 extension Topology {
     /// The same cluster with another delay of replication.
-    public func replicating(after delay: ReplicationDelay) -> Topology {
+    public func withReplicationDelay(_ delay: ReplicationDelay) -> Topology {
         var topology = self
         topology.replication = delay
         return topology
@@ -43,24 +43,24 @@ extension Topology {
 extension TopologyReader {
     static let replicationKeys = ["delay", "jitter"]
 
-    mutating func replication(_ node: YAMLNode?) -> ReplicationDelay {
+    mutating func readReplicationDelay(_ node: YAMLNode?) -> ReplicationDelay {
         guard let node else { return .none }
         if case .scalar(let text) = node.content {
             if text == "aws" { return .aws }
             if text == "none" { return .none }
-            self.report(
-                node.line,
-                "replication is \(Self.describe(node)); expected aws, none, or a mapping such as "
+            self.reportError(
+                line: node.line,
+                "replication is \(Self.describeNode(node)); expected aws, none, or a mapping such as "
                     + "{delay: 400ms, jitter: 300ms}"
             )
             return .none
         }
-        guard let fields = self.fields(node, of: "replication", known: Self.replicationKeys) else {
+        guard let fields = self.readFields(node, of: "replication", known: Self.replicationKeys) else {
             return .none
         }
         var delay = ReplicationDelay.none
-        delay.delay = self.duration(fields["delay"], of: "delay of replication") ?? 0
-        delay.jitter = self.duration(fields["jitter"], of: "jitter of replication") ?? 0
+        delay.delay = self.readDuration(fields["delay"], of: "delay of replication") ?? 0
+        delay.jitter = self.readDuration(fields["jitter"], of: "jitter of replication") ?? 0
         return delay
     }
 }

@@ -11,10 +11,10 @@ struct TopologyReader: YAMLConfigReader {
     /// False if a region could not be read, which suppresses follow-up errors about unknown
     /// regions.
     var hasAllRegions = true
-    var regions: [RegionDraft] = []
+    var regions: [ParsedRegion] = []
     /// The DAX settings for regions that do not override them.
     var commonDax: DaxSettings?
-    var network = NetworkDraft(regionCount: 0)
+    var network = ParsedNetwork(regionCount: 0)
 
     /// A hint at the region, or the node, that was meant.
     func regionSuggestion(for word: String, or nodes: [String] = []) -> String {
@@ -24,10 +24,10 @@ struct TopologyReader: YAMLConfigReader {
     }
 
     /// Reports a key that names neither a region nor a node.
-    mutating func reportUnknown(_ entry: YAMLEntry, under key: String) {
+    mutating func reportUnknownTarget(_ entry: YAMLEntry, under key: String) {
         guard self.hasAllRegions else { return }
         let hint = self.regionSuggestion(for: entry.key, or: self.regions.flatMap(\.nodeNames))
         let found = Self.quoted(entry.key)
-        self.report(entry.line, "\(found) under \(key) is neither a region nor a node\(hint)")
+        self.reportError(line: entry.line, "\(found) under \(key) is neither a region nor a node\(hint)")
     }
 }

@@ -23,7 +23,7 @@ public struct YAMLFields {
 extension YAMLConfigReader {
     // MARK: Errors
 
-    public mutating func report(_ line: Int?, _ message: String) {
+    public mutating func reportError(line: Int?, _ message: String) {
         guard self.errors.count < TopologyLimits.errorsMax else {
             self.hasMoreErrors = true
             return
@@ -34,7 +34,7 @@ extension YAMLConfigReader {
     /// Returns a "did you mean" suffix, skipping the search once errors are being dropped.
     public func suggestionSuffix(for word: String, among candidates: [String], otherwise: String) -> String {
         guard self.errors.count < TopologyLimits.errorsMax else { return otherwise }
-        return Suggestion.suffix(for: word, among: candidates, otherwise: otherwise)
+        return SpellingSuggestion.didYouMeanSuffix(for: word, among: candidates, otherwise: otherwise)
     }
 
     /// Quotes a file's text for a message, shortened and with control characters escaped.
@@ -44,37 +44,37 @@ extension YAMLConfigReader {
 
     /// The fields of a mapping whose keys must be among `known`; `name` says what it is: a key, or
     /// words such as "a region".
-    public mutating func fields(_ node: YAMLNode, of name: String, known: [String]) -> YAMLFields? {
+    public mutating func readFields(_ node: YAMLNode, of name: String, known: [String]) -> YAMLFields? {
         let context = (name.contains(" ") ? " in " : " under ") + name
-        return self.fields(node, of: name, at: context, known: known)
+        return self.readFields(node, of: name, at: context, known: known)
     }
 
-    public mutating func fields(
+    public mutating func readFields(
         _ node: YAMLNode,
         of name: String,
         at context: String,
         known: [String]
     ) -> YAMLFields? {
-        guard let entries = self.entries(node, of: name, under: context) else { return nil }
+        guard let entries = self.readEntries(node, of: name, under: context) else { return nil }
         for entry in entries where !known.contains(entry.key) {
             let hint = self.suggestionSuffix(
                 for: entry.key,
                 among: known,
                 otherwise: "; known keys are " + known.joined(separator: ", ")
             )
-            self.report(entry.line, "unknown key \(Self.quoted(entry.key))\(context)\(hint)")
+            self.reportError(line: entry.line, "unknown key \(Self.quoted(entry.key))\(context)\(hint)")
         }
         return YAMLFields(entries: entries)
     }
 
     /// Returns the entries of a mapping with user-defined keys, keeping the first of duplicates.
-    public mutating func entries(_ node: YAMLNode, of name: String, under context: String)
+    public mutating func readEntries(_ node: YAMLNode, of name: String, under context: String)
         -> [YAMLEntry]?
     {
         guard case .mapping(let entries) = node.content else {
-            self.report(
-                node.line,
-                "\(name) is \(Self.describe(node)); it must be a mapping (key: value)"
+            self.reportError(
+                line: node.line,
+                "\(name) is \(Self.describeNode(node)); it must be a mapping (key: value)"
             )
             return nil
         }
@@ -83,8 +83,8 @@ extension YAMLConfigReader {
         for entry in entries {
             if let first = lines[entry.key] {
                 let key = Self.quoted(entry.key)
-                self.report(
-                    entry.line,
+                self.reportError(
+                    line: entry.line,
                     "duplicate key \(key)\(context), first on line \(first)"
                 )
             } else {
@@ -99,7 +99,7 @@ extension YAMLConfigReader {
     // Without a node there is no value, and nothing to report.
 
     /// Describes a node for error messages.
-    public static func describe(_ node: YAMLNode) -> String {
+    public static func describeNode(_ node: YAMLNode) -> String {
         switch node.content {
         case .scalar(""): "empty"
         case .scalar(let text): Self.quoted(text)
@@ -109,64 +109,64 @@ extension YAMLConfigReader {
     }
 
     /// Returns a scalar's text, or reports an error and returns nil.
-    public mutating func text(_ node: YAMLNode?, of name: String, allowed: String) -> String? {
+    public mutating func readString(_ node: YAMLNode?, of name: String, allowed: String) -> String? {
         guard let node else { return nil }
         guard case .scalar(let text) = node.content, !text.isEmpty else {
-            self.report(node.line, "\(name) is \(Self.describe(node)); expected \(allowed)")
+            self.reportError(line: node.line, "\(name) is \(Self.describeNode(node)); expected \(allowed)")
             return nil
         }
         return text
     }
 
     /// Parses a scalar, or reports an error and returns nil.
-    mutating func parsed<Value>(
+    mutating func parseScalar<Value>(
         _ node: YAMLNode?,
         of name: String,
         allowed: String,
         _ parse: (String) -> Value?
     ) -> Value? {
-        guard let node, let text = self.text(node, of: name, allowed: allowed) else { return nil }
+        guard let node, let text = self.readString(node, of: name, allowed: allowed) else { return nil }
         if let value = parse(text) { return value }
-        self.report(node.line, "\(name) is \(Self.quoted(text)); expected \(allowed)")
+        self.reportError(line: node.line, "\(name) is \(Self.quoted(text)); expected \(allowed)")
         return nil
     }
 
     /// A whole number in a range.
-    public mutating func integer(_ node: YAMLNode?, of name: String, in range: ClosedRange<Int>)
+    public mutating func readInteger(_ node: YAMLNode?, of name: String, in range: ClosedRange<Int>)
         -> Int?
     {
         let allowed = "a whole number from \(range.lowerBound) to \(range.upperBound)"
-        return self.parsed(node, of: name, allowed: allowed) { text in
+        return self.parseScalar(node, of: name, allowed: allowed) { text in
             let isPlain = text.utf8.allSatisfy { $0 >= 0x30 && $0 <= 0x39 }
             return Int(text).flatMap { isPlain && range.contains($0) ? $0 : nil }
         }
     }
 
     /// One of the words of an enumeration.
-    public mutating func choice<Choice: RawRepresentable & CaseIterable>(
+    public mutating func readEnum<Choice: RawRepresentable & CaseIterable>(
         _ node: YAMLNode?,
         of name: String,
-        _ type: Choice.Type
+        as type: Choice.Type
     ) -> Choice? where Choice.RawValue == String {
         let words = type.allCases.map(\.rawValue)
         let allowed = words.joined(separator: ", ")
-        guard let node, let text = self.text(node, of: name, allowed: allowed) else { return nil }
+        guard let node, let text = self.readString(node, of: name, allowed: allowed) else { return nil }
         if let value = Choice(rawValue: text) { return value }
         let hint = self.suggestionSuffix(for: text, among: words, otherwise: "")
-        self.report(node.line, "\(name) is \(Self.quoted(text)); expected one of \(allowed)\(hint)")
+        self.reportError(line: node.line, "\(name) is \(Self.quoted(text)); expected one of \(allowed)\(hint)")
         return nil
     }
 
     /// A quantity with its unit; `parse` reads it and `range` bounds it.
-    public mutating func quantity<Value: Comparable>(
+    public mutating func readQuantity<Value: Comparable>(
         _ node: YAMLNode?,
         of name: String,
-        _ form: Quantity.Form,
+        kind form: Quantity.Kind,
         in range: ClosedRange<Value>,
-        text rangeText: String,
-        _ parse: (String) throws(QuantityError) -> Value
+        rangeText: String,
+        parse: (String) throws(QuantityError) -> Value
     ) -> Value? {
-        guard let node, let text = self.text(node, of: name, allowed: form.allowed) else {
+        guard let node, let text = self.readString(node, of: name, allowed: form.allowed) else {
             return nil
         }
         let found = "\(name) is \(Self.quoted(text))"
@@ -182,32 +182,32 @@ extension YAMLConfigReader {
                 case .tooFine: "\(found), finer than the smallest unit"
                 case .tooLarge: "\(found), too large"
                 }
-            self.report(node.line, "\(problem); expected \(form.allowed)")
+            self.reportError(line: node.line, "\(problem); expected \(form.allowed)")
             return nil
         }
         guard range.contains(value) else {
-            self.report(node.line, "\(found), out of range; expected \(rangeText)")
+            self.reportError(line: node.line, "\(found), out of range; expected \(rangeText)")
             return nil
         }
         return value
     }
 
-    public mutating func duration(
+    public mutating func readDuration(
         _ node: YAMLNode?,
         of name: String,
         max: Nanoseconds = TopologyLimits.latencyMax
     ) -> Nanoseconds? {
-        let text = "0ms to \(Quantity.text(nanoseconds: max))"
-        return self.quantity(node, of: name, .duration, in: 0...max, text: text, Quantity.duration)
+        let text = "0ms to \(Quantity.format(nanoseconds: max))"
+        return self.readQuantity(node, of: name, kind: .duration, in: 0...max, rangeText: text, parse: Quantity.parseDuration)
     }
 
-    /// The duration under a key; `text` says the range.
-    mutating func duration(
+    /// The duration under a key; `readString` says the range.
+    mutating func readDuration(
         _ fields: YAMLFields,
-        _ key: String,
+        key: String,
         in range: ClosedRange<Nanoseconds>,
-        _ text: String
+        rangeText text: String
     ) -> Nanoseconds? {
-        self.quantity(fields[key], of: key, .duration, in: range, text: text, Quantity.duration)
+        self.readQuantity(fields[key], of: key, kind: .duration, in: range, rangeText: text, parse: Quantity.parseDuration)
     }
 }

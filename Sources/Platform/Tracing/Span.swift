@@ -51,10 +51,10 @@ public struct Span: Equatable, Sendable {
         self.start = at
     }
 
-    public mutating func set(_ key: String, _ text: String) { self.set(key, .text(text)) }
-    public mutating func set(_ key: String, _ number: UInt64) { self.set(key, .number(number)) }
+    public mutating func setAttribute(_ key: String, _ text: String) { self.setAttribute(key, .text(text)) }
+    public mutating func setAttribute(_ key: String, _ number: UInt64) { self.setAttribute(key, .number(number)) }
 
-    public mutating func set(_ key: String, _ value: Value) {
+    public mutating func setAttribute(_ key: String, _ value: Value) {
         self.attributes.removeAll { $0.key == key }
         self.attributes.append(Attribute(key, value))
     }
@@ -65,21 +65,21 @@ public struct Span: Equatable, Sendable {
     }
 
     /// Records an unusual outcome.
-    public mutating func set(outcome: String) { self.set("atoll.outcome", outcome) }
+    public mutating func set(outcome: String) { self.setAttribute("atoll.outcome", outcome) }
 }
 
 extension Span {
     /// `PutItem` of `DynamoDB_20120810.PutItem`; nil for a request to another service.
-    public static func operation(target: ArraySlice<UInt8>) -> String? {
-        guard target.starts(with: "DynamoDB".utf8),
-            let dot = target.firstIndex(of: UInt8(ascii: "."))
+    public static func operationName(fromTarget: ArraySlice<UInt8>) -> String? {
+        guard fromTarget.starts(with: "DynamoDB".utf8),
+            let dot = fromTarget.firstIndex(of: UInt8(ascii: "."))
         else { return nil }
-        return String(decoding: target[(dot + 1)...].prefix(Self.nameBytesMax), as: UTF8.self)
+        return String(decoding: fromTarget[(dot + 1)...].prefix(Self.nameBytesMax), as: UTF8.self)
     }
 
     /// Records a DynamoDB response, reading an error's type from the start of the body.
     public mutating func recordResponse(status: Int, body: ArraySlice<UInt8>) {
-        self.set("http.response.status_code", UInt64(status))
+        self.setAttribute("http.response.status_code", UInt64(status))
         guard status >= 400 else { return }
         let type = body.prefix(2 * Self.nameBytesMax).drop { $0 != UInt8(ascii: "#") }.dropFirst()
             .prefix { $0 != UInt8(ascii: "\"") }
@@ -89,7 +89,7 @@ extension Span {
 
     /// Records an error type; only server errors and throttling mark the span as failed.
     public mutating func recordRejection(_ error: String, status: Int) {
-        self.set("error.type", error)
+        self.setAttribute("error.type", error)
         if status >= 500 || Self.throttles.contains(error) { self.failure = error }
     }
 

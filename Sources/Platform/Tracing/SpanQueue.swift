@@ -4,7 +4,7 @@
 public struct SpanQueue: Sendable {
     /// The spans of one export request.
     public struct Batch: Equatable, Sendable {
-        public fileprivate(set) var members: [UInt8] = []
+        public fileprivate(set) var encodedSpans: [UInt8] = []
         public fileprivate(set) var count: UInt64 = 0
     }
 
@@ -30,10 +30,10 @@ public struct SpanQueue: Sendable {
     public mutating func add(_ member: [UInt8]) {
         guard self.bytes + member.count <= self.bytesMax else { return self.countDropped() }
         let isClosed = self.isFirstClosed && self.batches.count == 1
-        if isClosed || self.batches.last?.members.count ?? .max >= self.batchBytes {
+        if isClosed || self.batches.last?.encodedSpans.count ?? .max >= self.batchBytes {
             self.batches.append(Batch())
         }
-        self.batches[self.batches.count - 1].members += member
+        self.batches[self.batches.count - 1].encodedSpans += member
         self.batches[self.batches.count - 1].count += 1
         self.bytes += member.count
         self.waiting += 1
@@ -43,7 +43,7 @@ public struct SpanQueue: Sendable {
     public mutating func countDropped() { self.dropped += 1 }
 
     /// Returns the batch to send, which stays the same until it is completed.
-    public mutating func next() -> Batch? {
+    public mutating func nextBatch() -> Batch? {
         self.isFirstClosed = !self.batches.isEmpty
         return self.batches.first
     }
@@ -53,7 +53,7 @@ public struct SpanQueue: Sendable {
         precondition(self.isFirstClosed, "a batch was handed out")
         self.isFirstClosed = false
         let batch = self.batches.removeFirst()
-        self.bytes -= batch.members.count
+        self.bytes -= batch.encodedSpans.count
         self.waiting -= batch.count
         self.dropped += min(lost, batch.count)
         self.sent += batch.count - min(lost, batch.count)

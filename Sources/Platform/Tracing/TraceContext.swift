@@ -11,10 +11,10 @@ public struct TraceContext: Hashable, Sendable {
 
     /// The value of W3C's header `traceparent`, for a trace that is sampled.
     public var traceparent: String {
-        "00-\(Self.hex(self.trace, digits: 32))-\(Self.hex(self.span, digits: 16))-01"
+        "00-\(Self.formatHex(self.trace, digits: 32))-\(Self.formatHex(self.span, digits: 16))-01"
     }
 
-    private static func hex(_ value: some BinaryInteger, digits: Int) -> String {
+    private static func formatHex(_ value: some BinaryInteger, digits: Int) -> String {
         let text = String(value, radix: 16)
         return String(repeating: "0", count: digits - text.utf8.count) + text
     }

@@ -9,30 +9,30 @@ public struct TraceHeader: Equatable, Sendable {
         self.isSampled = isSampled
     }
 
-    /// `traceparent`, or else `X-Amzn-Trace-Id`, which AWS's SDKs are instrumented to send.
+    /// `parseTraceparent`, or else `X-Amzn-Trace-Id`, which AWS's SDKs are instrumented to send.
     ///
     /// `lines` are header lines; what is malformed counts as absent.
     public init?(among lines: ArraySlice<UInt8>) {
         let found =
-            Self.traceparent(among: lines)
-            ?? Self.value(of: "x-amzn-trace-id", in: lines).flatMap { Self(xRay: $0) }
+            Self.parseTraceparent(among: lines)
+            ?? Self.headerValue(of: "x-amzn-trace-id", in: lines).flatMap { Self(xRay: $0) }
         guard let found else { return nil }
         self = found
     }
 
-    /// Parses the last `traceparent` header, because a gateway appends its own after the client's.
-    public static func traceparent(among lines: ArraySlice<UInt8>) -> TraceHeader? {
-        self.value(of: "traceparent", in: lines).flatMap { Self(traceparent: $0) }
+    /// Parses the last `parseTraceparent` header, because a gateway appends its own after the client's.
+    public static func parseTraceparent(among lines: ArraySlice<UInt8>) -> TraceHeader? {
+        self.headerValue(of: "traceparent", in: lines).flatMap { Self(traceparent: $0) }
     }
 
     /// W3C Trace Context §3.2: version, trace, parent and flags; later versions may add fields.
     private init?(traceparent text: ArraySlice<UInt8>) {
         let fields = text.split(separator: UInt8(ascii: "-"), omittingEmptySubsequences: false)
-        guard fields.count >= 4, let version = Self.number(fields[0], digits: 2), version != 0xFF,
+        guard fields.count >= 4, let version = Self.parseHex(fields[0], digits: 2), version != 0xFF,
             version > 0 || fields.count == 4,
-            let trace = Self.number(fields[1], digits: 32), trace != 0,
-            let span = Self.number(fields[2], digits: 16), span != 0,
-            let flags = Self.number(fields[3], digits: 2)
+            let trace = Self.parseHex(fields[1], digits: 32), trace != 0,
+            let span = Self.parseHex(fields[2], digits: 16), span != 0,
+            let flags = Self.parseHex(fields[3], digits: 2)
         else { return nil }
         self.init(parent: TraceContext(trace: trace, span: UInt64(span)), isSampled: flags & 1 == 1)
     }
@@ -40,22 +40,22 @@ public struct TraceHeader: Equatable, Sendable {
     /// `Root=1-5759e988-bd862e3fe1be46a994272793;Parent=53995c3f42cd8ad8;Sampled=1`.
     private init?(xRay text: ArraySlice<UInt8>) {
         let fields = text.split { $0 == UInt8(ascii: ";") || $0 == UInt8(ascii: " ") }
-        func field(_ start: String) -> ArraySlice<UInt8>? {
+        func fieldValue(_ start: String) -> ArraySlice<UInt8>? {
             fields.first { $0.starts(with: start.utf8) }?.dropFirst(start.utf8.count)
         }
-        guard let root = field("Root=1-")?.split(separator: UInt8(ascii: "-")), root.count == 2,
-            let time = Self.number(root[0], digits: 8), let rest = Self.number(root[1], digits: 24),
+        guard let root = fieldValue("Root=1-")?.split(separator: UInt8(ascii: "-")), root.count == 2,
+            let time = Self.parseHex(root[0], digits: 8), let rest = Self.parseHex(root[1], digits: 24),
             time | rest != 0
         else { return nil }
-        let span = field("Parent=").flatMap { Self.number($0, digits: 16) } ?? 0
+        let span = fieldValue("Parent=").flatMap { Self.parseHex($0, digits: 16) } ?? 0
         self.init(
             parent: TraceContext(trace: time << 96 | rest, span: UInt64(span)),
-            isSampled: field("Sampled=").flatMap { Self.number($0, digits: 1) }.map { $0 != 0 }
+            isSampled: fieldValue("Sampled=").flatMap { Self.parseHex($0, digits: 1) }.map { $0 != 0 }
         )
     }
 
     /// Parses exactly `digits` lowercase hexadecimal digits.
-    private static func number(_ text: ArraySlice<UInt8>, digits: Int) -> UInt128? {
+    private static func parseHex(_ text: ArraySlice<UInt8>, digits: Int) -> UInt128? {
         guard text.count == digits else { return nil }
         var value: UInt128 = 0
         for byte in text {
@@ -69,7 +69,7 @@ public struct TraceHeader: Equatable, Sendable {
     }
 
     /// Returns the value of the last header with a name, which must be given in lowercase.
-    private static func value(of name: String, in lines: ArraySlice<UInt8>) -> ArraySlice<UInt8>? {
+    private static func headerValue(of name: String, in lines: ArraySlice<UInt8>) -> ArraySlice<UInt8>? {
         let length = name.utf8.count
         let line = lines.split(separator: 0x0A).last { line in
             line.dropFirst(length).first == UInt8(ascii: ":")

@@ -10,7 +10,7 @@ public struct TraceSettings: Equatable, Sendable {
 
     /// Reads `http://localhost:4318`, with or without a path; nil for another machine's address.
     public init?(address: String) {
-        guard let address = LocalAddress(address), address.hasExplicitPort else { return nil }
+        guard let address = LocalhostURL(address), address.hasExplicitPort else { return nil }
         self.port = address.port
         if address.path != "/" { self.path = address.path }
     }

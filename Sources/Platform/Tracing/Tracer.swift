@@ -16,7 +16,7 @@ public final class Tracer {
     private var queue = SpanQueue()
     private var random: SplitMix64
     /// The wall-clock time at which the monotonic clock was zero, unaffected by clock faults.
-    private var zero = Tracer.clockZero()
+    private var clockOrigin = Tracer.measureClockOrigin()
     private var timer: LoopTimer?
     private var inFlight: OneShotRequest?
     private var nextAttempt: UInt64 = 0
@@ -37,31 +37,31 @@ public final class Tracer {
         self.loop = loop
         self.resource = resource + [Span.Attribute("process.pid", .number(UInt64(getpid())))]
         self.random = SplitMix64(seed: .random(in: 0...UInt64.max))
-        self.timer = loop.timer(afterNanoseconds: Self.interval, everyNanoseconds: Self.interval) {
+        self.timer = loop.startTimer(afterNanoseconds: Self.interval, everyNanoseconds: Self.interval) {
             [weak self] in
-            self?.zero = Self.clockZero()
-            self?.send()
+            self?.clockOrigin = Self.measureClockOrigin()
+            self?.sendNextBatch()
         }
     }
 
     // MARK: Spans
 
     /// Returns the trace that a request continues or starts; nil if it is not sampled.
-    public func parent(by header: TraceHeader?) -> TraceContext? {
+    public func sampledParent(from header: TraceHeader?) -> TraceContext? {
         let parent =
             header?.parent
             ?? TraceContext(trace: UInt128(self.nextID()) << 64 | UInt128(self.nextID()), span: 0)
         return header?.isSampled ?? self.settings.shouldSample(parent.trace) ? parent : nil
     }
 
-    public func begin(_ name: String, _ kind: Span.Kind, under parent: TraceContext, at: UInt64)
+    public func startSpan(_ name: String, kind: Span.Kind, under parent: TraceContext, at: UInt64)
         -> Span
     {
         Span(name, kind, id: self.nextID(), under: parent, at: at)
     }
 
-    public func end(_ span: Span, at time: UInt64) {
-        self.queue.add(OTLP.encodeSpan(span, end: time, zero: self.zero))
+    public func endSpan(_ span: Span, at time: UInt64) {
+        self.queue.add(OTLP.encodeSpan(span, end: time, zero: self.clockOrigin))
     }
 
     /// Counts a span that was not begun, because too many are open.
@@ -71,7 +71,7 @@ public final class Tracer {
 
     /// Measures the clock's origin with the best of a few readings, since the process may be
     /// preempted.
-    private static func clockZero() -> UInt64 {
+    private static func measureClockOrigin() -> UInt64 {
         var best: (gap: UInt64, zero: UInt64) = (.max, 0)
         for _ in 0..<3 {
             let before = readClock(CLOCK_MONOTONIC)
@@ -92,7 +92,7 @@ public final class Tracer {
 
     // MARK: Sending
 
-    private func request(_ batch: SpanQueue.Batch) -> [UInt8] {
+    private func makeExportRequest(_ batch: SpanQueue.Batch) -> [UInt8] {
         var request = HTTPRequestBuilder(
             method: "POST",
             target: self.settings.path,
@@ -100,49 +100,49 @@ public final class Tracer {
         )
         request.setHeader("Content-Type", "application/x-protobuf")
         request.setHeader("Connection", "close")
-        return request.bytes(body: OTLP.encodeRequest(batch.members, of: self.resource))
+        return request.serialize(body: OTLP.encodeRequest(batch.encodedSpans, of: self.resource))
     }
 
-    private func send() {
+    private func sendNextBatch() {
         guard self.inFlight?.isOpen != true, self.loop.now >= self.nextAttempt,
-            let batch = self.queue.next()
+            let batch = self.queue.nextBatch()
         else { return }
-        self.inFlight = self.loop.exchange(
-            self.request(batch),
+        self.inFlight = self.loop.sendHTTPRequest(
+            self.makeExportRequest(batch),
             port: self.settings.port,
             ofAnyUser: true,
             timeout: Self.timeout,
             readsUntilClose: true
-        ) { [weak self] in self?.handleResult($0) }
+        ) { [weak self] in self?.handleExportResult($0) }
     }
 
-    private func handleResult(_ result: Result<ReceivedResponse, HTTPFailure>) {
+    private func handleExportResult(_ result: Result<ReceivedResponse, HTTPFailure>) {
         // The process is exiting, and `close` sends the batch again.
         guard self.timer != nil else { return }
         switch result {
         case .success(let response):
-            let lost = Self.lostSpans(response)
+            let lost = Self.rejectedSpanCount(in: response)
             let text = lost == .max ? "it returned status \(response.status)" : "it rejects spans"
             self.failure = lost > 0 ? text : nil
             if !Self.retryableStatuses.contains(response.status) { self.queue.completeBatch(lost: lost) }
         case .failure(let failure):
-            self.failure = Self.text(of: failure)
+            self.failure = Self.describeFailure(failure)
             // A batch that the collector may have received is not sent twice.
             if !failure.isUnreachable { self.queue.completeBatch(lost: .max) }
         }
         if self.failure != nil {
             self.nextAttempt = self.loop.now + Self.retryAfter
         } else if self.queue.isBehind {
-            self.loop.timer(afterNanoseconds: 0) { [weak self] in self?.send() }
+            self.loop.startTimer(afterNanoseconds: 0) { [weak self] in self?.sendNextBatch() }
         }
     }
 
     /// Returns how many spans of a batch the collector rejected, or `.max` for all.
-    private static func lostSpans(_ response: ReceivedResponse) -> UInt64 {
+    private static func rejectedSpanCount(in response: ReceivedResponse) -> UInt64 {
         (200..<300).contains(response.status) ? OTLP.rejectedCount(in: Array(response.body)) : .max
     }
 
-    private static func text(of failure: HTTPFailure) -> String {
+    private static func describeFailure(_ failure: HTTPFailure) -> String {
         if failure.isUnreachable { return "the connection failed" }
         if failure == .timedOut { return "it is not responding" }
         return (failure == .malformed ? "its response is not HTTP/1.1" : "it closed the connection")
@@ -154,16 +154,16 @@ public final class Tracer {
         self.timer.take()?.cancel()
         self.inFlight?.cancel()
         let deadline = self.loop.now + Self.shutdownTimeout
-        while let batch = self.queue.next() {
-            let response = try? self.post(batch, until: deadline)
-            self.queue.completeBatch(lost: response.map(Self.lostSpans) ?? .max)
+        while let batch = self.queue.nextBatch() {
+            let response = try? self.sendBatchBlocking(batch, until: deadline)
+            self.queue.completeBatch(lost: response.map(Self.rejectedSpanCount) ?? .max)
         }
         guard self.queue.dropped > 0 else { return }
         let line = "\(self.queue.dropped) spans may not have reached \(self.settings.address)\n"
         _ = write(STDERR_FILENO, line, line.utf8.count)
     }
 
-    private func post(_ batch: SpanQueue.Batch, until deadline: UInt64) throws(LoopError)
+    private func sendBatchBlocking(_ batch: SpanQueue.Batch, until deadline: UInt64) throws(LoopError)
         -> ReceivedResponse?
     {
         func remainingMilliseconds() -> Int { Int((deadline - min(deadline, self.loop.now)) / 1_000_000) }
@@ -171,7 +171,7 @@ public final class Tracer {
         let port = self.settings.port
         let connection =
             try BlockingConnection(port: port, timeoutMilliseconds: remainingMilliseconds(), ofAnyUser: true)
-        try connection.send(self.request(batch), timeoutMilliseconds: remainingMilliseconds())
+        try connection.send(self.makeExportRequest(batch), timeoutMilliseconds: remainingMilliseconds())
         return try connection.receive(remainingMilliseconds() > 0 ? remainingMilliseconds() : nil, readsUntilClose: true)
     }
 }

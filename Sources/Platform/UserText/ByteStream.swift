@@ -62,12 +62,12 @@ public final class ByteStream {
 
     /// Returns the next bytes, at least one, or nil at the end.
     public func next() throws(InputError) -> [UInt8]? {
-        guard let decompressor = self.decompressor else { return try self.nextStored() }
+        guard let decompressor = self.decompressor else { return try self.nextRawChunk() }
         while true {
             do {
-                if let piece = try decompressor.next() { return piece }
+                if let piece = try decompressor.nextChunk() { return piece }
             } catch { throw self.damaged }
-            guard let piece = try self.nextStored() else { break }
+            guard let piece = try self.nextRawChunk() else { break }
             decompressor.append(piece)
         }
         do { try decompressor.finish() } catch { throw self.damaged }
@@ -83,7 +83,7 @@ public final class ByteStream {
     }
 
     /// Returns the next bytes before decompression.
-    private func nextStored() throws(InputError) -> [UInt8]? {
+    private func nextRawChunk() throws(InputError) -> [UInt8]? {
         var piece: [UInt8] = []
         swap(&piece, &self.start)
         if piece.isEmpty {

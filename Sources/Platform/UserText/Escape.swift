@@ -54,7 +54,7 @@ public enum Escape {
     }
 
     /// Returns the message or a property of a GitHub Actions workflow command.
-    public static func annotation(_ text: String, isProperty: Bool = false) -> String {
+    public static func gitHubAnnotation(_ text: String, isProperty: Bool = false) -> String {
         let reserved = (isProperty ? "%\r\n:," : "%\r\n").unicodeScalars
         return text.unicodeScalars.map { scalar in
             reserved.contains(scalar)

@@ -7,7 +7,7 @@ extension InputError {
         let isSpace = { (byte: UInt8) in " \t\r\n".utf8.contains(byte) }
         let rest = text[offset...].drop(while: isSpace)
         let previous = text[..<offset].lastIndex { !isSpace($0) }
-        if error.reason == .duplicateName, let member = Self.repeatedMember(in: text, at: offset) {
+        if error.reason == .duplicateName, let member = Self.findDuplicateMember(in: text, at: offset) {
             offset = member.offset
             cause = "the member \"\(Escape.terminal(member.name, max: 60))\" appears twice"
         } else if error.reason == .unexpectedByte || error.reason == .trailingBytes {
@@ -27,7 +27,7 @@ extension InputError {
     }
 
     /// Finds the second occurrence of a name in the object that begins at `start`.
-    private static func repeatedMember(
+    private static func findDuplicateMember(
         in text: [UInt8],
         at start: Int
     ) -> (name: String, offset: Int)? {
@@ -35,7 +35,7 @@ extension InputError {
             var (reader, names) = (JSONReader(buffer), Set<[UInt8]>())
             guard (try? reader.beginObject()) != nil else { return nil }
             var end = reader.offset
-            while let name = (try? reader.nextName()).map({ reader.string(of: $0) }) {
+            while let name = (try? reader.nextName()).map({ reader.decodeString($0) }) {
                 if !names.insert(Array(name.utf8)).inserted {
                     return (name, text[(start + end)...].firstIndex(of: 0x22) ?? start)
                 }

@@ -3,7 +3,7 @@
 /// UTF-8 passes through unchecked, because an SQL dump may contain binary values.
 struct TextDecoder {
     /// A byte sequence that the encoding does not define.
-    struct Malformed: Error {
+    struct MalformedTextError: Error {
         var message: String
     }
 
@@ -16,7 +16,7 @@ struct TextDecoder {
     init(_ encoding: TextEncoding) { self.encoding = encoding }
 
     /// Appends the piece's text to `output`, which after an error ends just before the bad bytes.
-    mutating func decode(_ piece: [UInt8], into output: inout [UInt8]) throws(Malformed) {
+    mutating func decode(_ piece: [UInt8], into output: inout [UInt8]) throws(MalformedTextError) {
         switch self.encoding {
         case .detected, .utf8: output = output.isEmpty ? piece : output + piece
         case .codePage(let name, let upperHalf):
@@ -25,7 +25,7 @@ struct TextDecoder {
                 if scalar == "\u{FFFD}" {
                     guard self.keepsUndefinedBytes else {
                         let hex = Escape.hexadecimal(byte)
-                        throw Malformed(message: "\(name) has no byte 0x\(hex)")
+                        throw MalformedTextError(message: "\(name) has no byte 0x\(hex)")
                     }
                     scalar = Unicode.Scalar(byte)
                 }
@@ -33,23 +33,23 @@ struct TextDecoder {
             }
         case .unicode(let width, let isBigEndian):
             let bytes = self.pending + piece
-            func unit(at start: Int) -> UInt32 {
+            func codeUnit(at start: Int) -> UInt32 {
                 (0..<width).reduce(0) {
                     $0 << 8 | UInt32(bytes[start + (isBigEndian ? $1 : width - 1 - $1)])
                 }
             }
             var offset = 0
             while offset + width <= bytes.count {
-                var (value, length) = (unit(at: offset), width)
+                var (value, length) = (codeUnit(at: offset), width)
                 if width == 2, (0xD800..<0xDC00).contains(value) {
                     guard offset + 4 <= bytes.count else { break }
-                    let low = unit(at: offset + 2)
+                    let low = codeUnit(at: offset + 2)
                     if (0xDC00..<0xE000).contains(low) {
                         (value, length) = (0x10000 + (value - 0xD800) << 10 + (low - 0xDC00), 4)
                     }
                 }
                 guard let scalar = Unicode.Scalar(value) else {
-                    throw Malformed(message: "not valid UTF-\(width * 8)")
+                    throw MalformedTextError(message: "not valid UTF-\(width * 8)")
                 }
                 UTF8.encode(scalar) { output.append($0) }
                 offset += length
@@ -59,8 +59,8 @@ struct TextDecoder {
     }
 
     /// Checks that the text does not end inside a character.
-    func finish() throws(Malformed) {
-        guard self.pending.isEmpty else { throw Malformed(message: "ends inside a character") }
+    func finish() throws(MalformedTextError) {
+        guard self.pending.isEmpty else { throw MalformedTextError(message: "ends inside a character") }
     }
 }
 

@@ -18,16 +18,16 @@ public enum TextEncoding: Equatable, Sendable {
 
     /// Looks up a name as iconv and Python spell it, such as `CP1252` or `latin_1`.
     public init?(name: String) {
-        func folded(_ name: String) -> String {
+        func normalizeName(_ name: String) -> String {
             name.lowercased().filter { $0 != "-" && $0 != "_" }
         }
-        let key = Self.aliases[folded(name)] ?? folded(name)
+        let key = Self.aliases[normalizeName(name)] ?? normalizeName(name)
         switch key {
         case "utf8": self = .utf8
         case "utf16le", "utf16be": self = .unicode(unitBytes: 2, isBigEndian: key == "utf16be")
         default:
             let windows = key.hasPrefix("cp") ? "windows" + key.dropFirst(2) : key
-            let page = CodePages.tables.first { [key, windows].contains(folded($0.key)) }
+            let page = CodePages.tables.first { [key, windows].contains(normalizeName($0.key)) }
             guard let page else { return nil }
             let digits = Array(page.value)
             let scalars = stride(from: 0, to: digits.count, by: 4).compactMap { start in
@@ -49,7 +49,7 @@ public enum TextEncoding: Equatable, Sendable {
     /// Returns a file's encoding and the length of its byte order mark, from its first bytes.
     ///
     /// A byte order mark overrides the encoding that the user named, as in browsers.
-    func resolved(for start: [UInt8]) -> (encoding: TextEncoding, markBytes: Int) {
+    func detect(fromPrefix start: [UInt8]) -> (encoding: TextEncoding, markBytes: Int) {
         if let mark = Self.byteOrderMarks.first(where: { start.starts(with: $0.bytes) }) {
             return (mark.encoding, mark.bytes.count)
         }
@@ -66,7 +66,7 @@ public enum TextEncoding: Equatable, Sendable {
     }
 
     /// Returns the fix for a file that is not UTF-8; `hasOption` is true if `--encoding` exists.
-    public static func hint(for name: String, hasOption: Bool) -> String {
+    public static func conversionHint(for name: String, hasOption: Bool) -> String {
         let convert = "iconv -f windows-1252 -t UTF-8 \(Escape.shell(name))"
         return hasOption
             ? "Name its encoding, such as --encoding windows-1252, or convert it: \(convert)"

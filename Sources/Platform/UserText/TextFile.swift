@@ -54,12 +54,12 @@ public struct TextFile: Equatable, Sendable {
     public init(name: String, utf8: [UInt8], hasEncodingOption: Bool = false) throws(InputError) {
         var afterCR = false
         self.name = name
-        self.bytes = utf8.contains(0x0D) ? TextStream.withLineFeeds(utf8, afterCR: &afterCR) : utf8
+        self.bytes = utf8.contains(0x0D) ? TextStream.normalizeLineEndings(utf8, afterCR: &afterCR) : utf8
         if let offset = Self.firstInvalidUTF8(in: self.bytes) {
-            throw self.error(
+            throw self.makeError(
                 at: offset,
                 "not valid UTF-8 (byte 0x\(Escape.hexadecimal(self.bytes[offset])))",
-                hint: TextEncoding.hint(for: name, hasOption: hasEncodingOption)
+                hint: TextEncoding.conversionHint(for: name, hasOption: hasEncodingOption)
             )
         }
     }
@@ -67,14 +67,14 @@ public struct TextFile: Equatable, Sendable {
     public var text: String { String(decoding: self.bytes, as: UTF8.self) }
 
     /// Parses the file as one JSON value.
-    public func json() throws(InputError) -> JSONValue {
+    public func parseJSON() throws(InputError) -> JSONValue {
         do { return try JSONValue(parsing: self.bytes) } catch {
             throw InputError(self.name, error, in: self.bytes)
         }
     }
 
     /// Returns an error at a byte of the text.
-    public func error(at offset: Int, _ message: String, hint: String = "") -> InputError {
+    public func makeError(at offset: Int, _ message: String, hint: String = "") -> InputError {
         InputError(self.name, at: TextPosition(offset: offset, in: self.bytes), message, hint: hint)
     }
 

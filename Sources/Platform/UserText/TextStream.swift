@@ -30,7 +30,7 @@ public final class TextStream {
         self.bytes = try ByteStream(path: path, name: name)
         var start: [UInt8] = []
         while start.count < Self.sampleBytes, let piece = try self.bytes.next() { start += piece }
-        let (encoding, markBytes) = encoding.resolved(for: start)
+        let (encoding, markBytes) = encoding.detect(fromPrefix: start)
         self.decoder = TextDecoder(encoding)
         self.start = Array(start.dropFirst(markBytes))
     }
@@ -48,7 +48,7 @@ public final class TextStream {
                 }
             } catch { failure = error.message }
             self.convertLineEndings(&text)
-            if self.decoder.encoding != .utf8 { self.advance(over: text) }
+            if self.decoder.encoding != .utf8 { self.advancePosition(over: text) }
             if let failure {
                 let hint = "The file is damaged, or has another encoding."
                 throw InputError(self.name, at: self.counter.position, failure, hint: hint)
@@ -61,18 +61,18 @@ public final class TextStream {
         // A final CR may be the first half of CR LF.
         let isCR = self.hasCRLineEndings ?? (!text.contains(0x0A) && text.dropLast().contains(0x0D))
         self.hasCRLineEndings = isCR
-        if isCR { text = Self.withLineFeeds(text, afterCR: &self.wasLastCR) }
+        if isCR { text = Self.normalizeLineEndings(text, afterCR: &self.wasLastCR) }
     }
 
     /// Replaces each CR and each CR LF with LF.
-    static func withLineFeeds(_ text: [UInt8], afterCR: inout Bool) -> [UInt8] {
+    static func normalizeLineEndings(_ text: [UInt8], afterCR: inout Bool) -> [UInt8] {
         text.compactMap { byte in
             defer { afterCR = byte == 0x0D }
             return byte == 0x0D ? 0x0A : byte == 0x0A && afterCR ? nil : byte
         }
     }
 
-    private func advance(over text: [UInt8]) {
+    private func advancePosition(over text: [UInt8]) {
         // A local copy avoids an exclusivity check for each byte.
         var counter = self.counter
         for byte in text { counter.advance(over: byte) }

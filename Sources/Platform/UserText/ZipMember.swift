@@ -30,7 +30,7 @@ struct ZipMember {
             "is a zip archive that is damaged, encrypted, over 4 GB or not compressed with deflate",
             hint: unzip
         )
-        guard let entries = Self.directory(of: file) else { throw unsupported }
+        guard let entries = Self.readCentralDirectory(of: file) else { throw unsupported }
         if entries.contains(where: { ["xl/workbook.xml", "content.xml"].contains($0.name) }) {
             throw InputError(name, "is a spreadsheet", hint: "Save the sheet as CSV.")
         }
@@ -55,7 +55,7 @@ struct ZipMember {
     }
 
     /// Returns the name and the fixed part of each entry, or nil if the directory is damaged.
-    private static func directory(of file: Int32) -> [(name: String, header: [UInt8])]? {
+    private static func readCentralDirectory(of file: Int32) -> [(name: String, header: [UInt8])]? {
         let size = Int(lseek(file, 0, SEEK_END))
         let tail = self.read(file, at: max(0, size - 22 - 0xFFFF), count: 22 + 0xFFFF)
         let end = tail.indices.dropLast(21).last { tail.littleEndian(at: $0, length: 4) == 0x0605_4B50 }

@@ -27,9 +27,9 @@ public struct YAMLParser: ~Copyable {
     }
 
     /// The document in `bytes`, or nil when they hold none (only blanks and comments).
-    public static func document(
+    public static func parseDocument(
         in bytes: [UInt8],
-        _ rules: YAMLRules = .topology
+        rules: YAMLRules = .topology
     ) throws(YAMLError) -> YAMLNode? {
         guard bytes.count <= rules.bytesMax else {
             let size = "the file is larger than \(rules.bytesMax / 1024) KiB"
@@ -62,11 +62,11 @@ public struct YAMLParser: ~Copyable {
     // MARK: Structure
 
     private mutating func parseStream() throws(YAMLError) -> YAMLNode? {
-        _ = try self.next()  // The start of the stream.
-        guard case .documentStart = try self.next().kind else { return nil }
-        let root = try self.parseNode(try self.next())
-        _ = try self.next()  // The end of the document.
-        let after = try self.next()
+        _ = try self.nextEvent()  // The start of the stream.
+        guard case .documentStart = try self.nextEvent().kind else { return nil }
+        let root = try self.parseNode(try self.nextEvent())
+        _ = try self.nextEvent()  // The end of the document.
+        let after = try self.nextEvent()
         guard case .streamEnd = after.kind else {
             throw YAMLError(
                 line: after.line,
@@ -97,7 +97,7 @@ public struct YAMLParser: ~Copyable {
     private mutating func expandAlias(_ name: String, at event: Event) throws(YAMLError) -> YAMLNode {
         // libyaml allows only letters, digits, hyphens and underscores in the name.
         guard let anchor = self.anchors[name] else {
-            throw event.error("the alias *\(name.prefix(60)) follows no complete anchor")
+            throw event.makeError("the alias *\(name.prefix(60)) follows no complete anchor")
         }
         self.nodes += anchor.nodes
         self.textBytes += anchor.textBytes
@@ -106,7 +106,7 @@ public struct YAMLParser: ~Copyable {
         guard self.nodes <= rules.nodesMax, self.textBytes <= rules.bytesMax,
             self.deepest <= rules.depthMax
         else {
-            throw event.error(
+            throw event.makeError(
                 "aliases expand beyond the \(rules.subject) limit of \(rules.nodesMax) values, "
                     + "\(rules.bytesMax / 1024) KiB or \(rules.depthMax) levels"
             )
@@ -118,7 +118,7 @@ public struct YAMLParser: ~Copyable {
         self.nodes += 1
         guard self.nodes <= self.rules.nodesMax else {
             let allowed = self.rules.nodesMax
-            throw event.error("more than \(allowed) values, the \(self.rules.subject) limit")
+            throw event.makeError("more than \(allowed) values, the \(self.rules.subject) limit")
         }
         let content: YAMLNode.Content
         var isNull = false
@@ -131,11 +131,11 @@ public struct YAMLParser: ~Copyable {
         case .sequenceStart: content = .sequence(try self.parseSequence(event))
         case .mappingStart: content = .mapping(try self.parseMapping(event))
         case .documentStart, .documentEnd, .streamStart, .streamEnd, .sequenceEnd, .mappingEnd:
-            throw event.error("a value is missing")
+            throw event.makeError("a value is missing")
         }
         let (line, column) = (event.line, event.column)
         let node = YAMLNode(line: line, column: column, content: content, isNull: isNull)
-        guard let function = event.tag.flatMap({ YAMLRules.function(ofTag: $0) }) else {
+        guard let function = event.tag.flatMap({ YAMLRules.intrinsicFunctionName(forTag: $0) }) else {
             return node
         }
         let call = YAMLEntry(key: function, line: line, column: column, value: node)
@@ -143,10 +143,10 @@ public struct YAMLParser: ~Copyable {
     }
 
     private mutating func parseSequence(_ start: Event) throws(YAMLError) -> [YAMLNode] {
-        try self.descend(start)
+        try self.enterCollection(at: start)
         var items: [YAMLNode] = []
         while true {
-            let event = try self.next()
+            let event = try self.nextEvent()
             if case .sequenceEnd = event.kind { break }
             items.append(try self.parseNode(event))
         }
@@ -155,15 +155,15 @@ public struct YAMLParser: ~Copyable {
     }
 
     private mutating func parseMapping(_ start: Event) throws(YAMLError) -> [YAMLEntry] {
-        try self.descend(start)
+        try self.enterCollection(at: start)
         var (entries, merged) = ([YAMLEntry](), [YAMLEntry]())
         while true {
-            let event = try self.next()
+            let event = try self.nextEvent()
             if case .mappingEnd = event.kind { break }
             let key = try self.parseKey(event)
-            var value = try self.parseNode(try self.next())
+            var value = try self.parseNode(try self.nextEvent())
             if key == "<<", event.isPlain, self.rules.hasAliases {
-                merged += try Self.merged(value, at: event)
+                merged += try Self.mergeKeyEntries(value, at: event)
                 continue
             }
             // libyaml puts a block collection where its first child is; people look at its key.
@@ -188,29 +188,29 @@ public struct YAMLParser: ~Copyable {
             return key
         }
         guard let key = try self.parseNode(event).text else {
-            throw event.error("a key must be a string, not a list or mapping")
+            throw event.makeError("a key must be a string, not a list or mapping")
         }
         return key
     }
 
     /// Returns the entries that a merge key adds (yaml.org/type/merge.html).
-    private static func merged(_ value: YAMLNode, at key: Event) throws(YAMLError) -> [YAMLEntry] {
+    private static func mergeKeyEntries(_ value: YAMLNode, at key: Event) throws(YAMLError) -> [YAMLEntry] {
         var entries: [YAMLEntry] = []
         for source in value.elements.isEmpty ? [value] : value.elements {
             guard case .mapping(let more) = source.content else {
-                throw key.error("the merge key << takes a mapping or a list of mappings")
+                throw key.makeError("the merge key << takes a mapping or a list of mappings")
             }
             entries += more
         }
         return entries
     }
 
-    private mutating func descend(_ event: Event) throws(YAMLError) {
+    private mutating func enterCollection(at event: Event) throws(YAMLError) {
         self.depth += 1
         self.deepest = max(self.deepest, self.depth)
         guard self.depth <= self.rules.depthMax else {
             let depth = "values nest deeper than \(self.rules.depthMax) levels"
-            throw event.error("\(depth), the \(self.rules.subject) limit")
+            throw event.makeError("\(depth), the \(self.rules.subject) limit")
         }
     }
 
@@ -233,7 +233,7 @@ public struct YAMLParser: ~Copyable {
         /// Whether the event is a scalar without quotes or a tag.
         var isPlain = false
 
-        func error(_ message: String) -> YAMLError {
+        func makeError(_ message: String) -> YAMLError {
             YAMLError(line: self.line, column: self.column, message: message)
         }
 
@@ -244,20 +244,20 @@ public struct YAMLParser: ~Copyable {
         ) throws(YAMLError) {
             self.anchor = anchor.map { String(cString: $0) }
             if anchor != nil, !rules.hasAliases {
-                throw self.error(
+                throw self.makeError(
                     "an anchor (&name); anchors and aliases are not supported, write the value "
                         + "out"
                 )
             }
             guard let tag else { return }
             guard rules.hasFunctions else {
-                throw self.error("a tag (!name); tags are not supported, write the plain value")
+                throw self.makeError("a tag (!name); tags are not supported, write the plain value")
             }
             self.tag = String(cString: tag)
         }
     }
 
-    private mutating func next() throws(YAMLError) -> Event {
+    private mutating func nextEvent() throws(YAMLError) -> Event {
         var raw = yaml_event_t()
         guard yaml_parser_parse(self.parser, &raw) == 1 else { throw self.syntaxError() }
         defer { yaml_event_delete(&raw) }
@@ -290,11 +290,11 @@ public struct YAMLParser: ~Copyable {
         case YAML_ALIAS_EVENT where self.rules.hasAliases:
             event.kind = .alias(raw.data.alias.anchor.map { String(cString: $0) } ?? "")
         case YAML_ALIAS_EVENT:
-            throw event.error(
+            throw event.makeError(
                 "an alias (*name); anchors and aliases are not supported, write the value out"
             )
         // libyaml has no other events; a newer one might.
-        default: throw event.error("unsupported YAML construct")
+        default: throw event.makeError("unsupported YAML construct")
         }
         return event
     }

@@ -26,7 +26,7 @@ public struct YAMLRules: Sendable {
     /// The long form of a function's tag: `Ref` of `!Ref`, `Fn::Sub` of `!Sub`.
     ///
     /// Nil for tags that only say what a value is, such as `!!str`: all values are texts here.
-    static func function(ofTag tag: String) -> String? {
+    static func intrinsicFunctionName(forTag tag: String) -> String? {
         guard tag.first == "!", tag.count > 1 else { return nil }
         let name = String(tag.dropFirst())
         return ["Ref", "Condition"].contains(name) ? name : "Fn::" + name

@@ -19,14 +19,14 @@ extension AWSServiceRouter {
             logEvent: { cluster.logEvent(Escape.terminal($0, max: .max)) },
             allowsRemoteClients: !cluster.options.address.isLoopback
         )
-        let queryRegion: AutoScalingHost.QueryRegion = { await processes.regionClient.send($0, $1, in: $2) }
+        let queryRegion: AutoScalingHost.RegionRequestSender = { await processes.regionClient.sendRequest($0, body: $1, in: $2) }
         let dependencies = BackupHost.Dependencies(
             directory: cluster.directory,
-            isAttached: cluster.file.hasHosts,
+            isAttached: cluster.declaredTopology.hasHosts,
             queryRegion: queryRegion,
             tables: { cluster.topology.tables },
             ports: { processes.portsForJobs },
-            program: { () throws(ClusterError) in try processes.programs.file(toStart: .own) }
+            program: { () throws(ClusterError) in try processes.binaries.prepareExecutable(for: .own) }
         )
         let dax = DaxHost(context, processes.dax) {
             (cluster.topology, cluster.ports, cluster.options.portOffset)
@@ -35,15 +35,15 @@ extension AWSServiceRouter {
         router.monitoring.publishUsage(faults.telemetry.usage) { cluster.topology.tables.capacity }
         let scaling = AutoScalingHost(context, router.monitoring, queryRegion: queryRegion)
         scaling.discoverTables(from: faults.telemetry.usage)
-        router.add(scaling)
-        router.add(FISHost(context, router.monitoring, FISFaultAdapter(of: faults)))
-        router.add(RecoveryClusterHost(processes.routes))
-        router.add(KMSHost(context, processes, router.backups))
+        router.addHost(scaling)
+        router.addHost(FISHost(context, router.monitoring, FISFaultAdapter(of: faults)))
+        router.addHost(RoutingControlAPIHost(processes.routes))
+        router.addHost(KMSHost(context, processes, router.backups))
         return router
     }
 }
 
-extension Processes {
+extension ClusterProcessManager {
     fileprivate var portsForJobs: JSONValue {
         let nodes = self.cluster.regionNames.map { region in
             let ports = self.members.filter { $0.region == region }.map(\.port)
@@ -51,8 +51,8 @@ extension Processes {
         }
         return [
             "nodes": .object(nodes), "gateway": .integer(self.cluster.ports.gateway),
-            "storageKeys": self.cluster.store.locks.storageKeys.map { .string($0) } ?? .null,
-            "isClosedInside": .bool(self.cluster.store.locks.isClosedInside),
+            "storageKeys": self.cluster.store.securitySetup.storageKeys.map { .string($0) } ?? .null,
+            "isClosedInside": .bool(self.cluster.store.securitySetup.isClosedInside),
         ]
     }
 }

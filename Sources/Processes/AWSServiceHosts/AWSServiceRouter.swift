@@ -30,7 +30,7 @@ public import Primitives
     /// Whether clients may come from other machines.
     var allowsRemoteClients = false
 
-    var now: WallTime { WallTime(nanoseconds: TimeText.now) }
+    var now: WallTime { WallTime(nanoseconds: LocalTimeFormat.now) }
 }
 
 /// Routes calls that the gateway forwards to their service hosts, and ticks the hosts.
@@ -55,13 +55,13 @@ public import Primitives
         self.hosts = [self.monitoring, backups, dax]
     }
 
-    public var keys: KMSHost? { self.hosts.lazy.compactMap { $0 as? KMSHost }.first }
+    public var kmsHost: KMSHost? { self.hosts.lazy.compactMap { $0 as? KMSHost }.first }
 
-    public func add(_ host: any ServiceHost) { self.hosts.append(host) }
+    public func addHost(_ host: any ServiceHost) { self.hosts.append(host) }
 
     /// Ticks the hosts, in the order in which they were added, until the cluster stops.
-    public func run(until isStopping: @escaping () -> Bool) {
-        self.context.loop.timer(afterNanoseconds: Self.interval, everyNanoseconds: Self.interval) {
+    public func startTicking(until isStopping: @escaping () -> Bool) {
+        self.context.loop.startTimer(afterNanoseconds: Self.interval, everyNanoseconds: Self.interval) {
             guard !isStopping() else { return }
             let now = self.context.now
             for host in self.hosts { host.tick(now: now) }
@@ -69,16 +69,16 @@ public import Primitives
     }
 
     public func respond(to request: ControlRequest) async -> ServiceReply {
-        func part(_ name: String) -> String { request.value(name) ?? "" }
+        func queryValue(_ name: String) -> String { request.queryValue(name) ?? "" }
         let call = ServiceCall(
-            region: part("region"),
-            method: part("method"),
-            path: part("path"),
-            query: ServiceCall.Parameter.parseList(ArraySlice(part("query").utf8)),
-            target: part("target"),
+            region: queryValue("region"),
+            method: queryValue("method"),
+            path: queryValue("path"),
+            query: ServiceCall.Parameter.parseList(ArraySlice(queryValue("query").utf8)),
+            target: queryValue("target"),
             body: request.body
         )
-        let service = part("service")
+        let service = queryValue("service")
         guard let host = self.hosts.first(where: { $0.signingName == service }),
             self.context.regions().contains(call.region)
         else {

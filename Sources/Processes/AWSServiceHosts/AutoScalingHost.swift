@@ -13,7 +13,7 @@ import Telemetry
 /// It serves the API, polls the scaled tables and applies the resulting capacity updates.
 @MainLoop final class AutoScalingHost: ServiceHost {
     /// Sends a DynamoDB request to a region's nodes, and returns nil if none responds.
-    typealias QueryRegion =
+    typealias RegionRequestSender =
         @MainLoop (_ operation: String, _ body: JSONValue, _ region: String) async -> JSONValue?
 
     private struct Table: Hashable {
@@ -33,7 +33,7 @@ import Telemetry
         var replicas: [String]?
         /// The table ID, indexes and scaling settings that the catalog is known to hold.
         var publishedSettings: JSONValue?
-        var hasNotes = false
+        var catalogHasSettings = false
         /// The loop time until which other replicas may lack this table's last update.
         var propagatesUntil: UInt64 = 0
     }
@@ -49,15 +49,15 @@ import Telemetry
     let signingName = "application-autoscaling"
     private let context: ServiceContext
     private let monitoring: CloudWatchHost
-    private let queryRegion: QueryRegion
+    private let queryRegion: RegionRequestSender
     private var regions: [String: AutoScaling] = [:]
     /// The saved revision of each region.
     private var savedRevisions: [String: Int] = [:]
     private var polls: [Table: PollState] = [:]
     /// The provisioned global tables and their indexes, as each region's catalog last listed them.
-    private var provisionedGlobals: [String: Set<UsageSubject>] = [:]
+    private var provisionedGlobals: [String: Set<TableOrIndexID>] = [:]
 
-    init(_ context: ServiceContext, _ monitoring: CloudWatchHost, queryRegion: @escaping QueryRegion) {
+    init(_ context: ServiceContext, _ monitoring: CloudWatchHost, queryRegion: @escaping RegionRequestSender) {
         self.context = context
         self.monitoring = monitoring
         self.queryRegion = queryRegion
@@ -65,9 +65,9 @@ import Telemetry
 
     /// Watches the catalogs for tables and indexes whose writes need scaling.
     func discoverTables(from usage: UsageCollector) {
-        usage.observe { [unowned self] round in
-            for region in round.changed {
-                let listed = (usage.resources(in: region) ?? [])
+        usage.addObserver { [unowned self] round in
+            for region in round.changedRegions {
+                let listed = (usage.tablesAndIndexes(in: region) ?? [])
                     .filter { $0.isGlobal && !$0.isOnDemand }.map(\.subject)
                 for subject in Set(listed).subtracting(self.provisionedGlobals[region] ?? []) {
                     let table = Table(region: region, name: subject.table)
@@ -83,7 +83,7 @@ import Telemetry
             let input = try? JSONValue(parsing: call.body)
         {
             do throws(ServiceFailure) {
-                return try await self.scaleReplicas(input, call.region)
+                return try await self.updateReplicaScaling(input, in: call.region)
             } catch {
                 return ServiceReply(error, .json10)
             }
@@ -96,7 +96,7 @@ import Telemetry
             Table(region: call.region, name: $0)
         }
         var isSeen = false
-        if let table { isSeen = await self.refresh(table) }
+        if let table { isSeen = await self.refreshTable(table) }
         if let table, !isSeen, call.operation == "RegisterScalableTarget" {
             let message =
                 "DynamoDB in \(call.region) could not describe table \(table.name); see: atoll "
@@ -106,7 +106,7 @@ import Telemetry
                 .json11
             )
         }
-        let result = self.withScaling(in: call.region) { scaling, cloudWatch, now in
+        let result = self.withScalingState(in: call.region) { scaling, cloudWatch, now in
             Result { () throws(ServiceFailure) -> JSONValue in
                 try scaling.handleRequest(call.operation, input, &cloudWatch, at: now) {
                     try? Files.read("/usr/share/zoneinfo/" + $0)
@@ -118,7 +118,7 @@ import Telemetry
         case .success(let output):
             // A replica may be added right after this response, so the catalog must have the
             // settings by then.
-            if let table, isSeen { _ = await self.refresh(table) }
+            if let table, isSeen { _ = await self.refreshTable(table) }
             return ServiceReply(output, .json11)
         }
     }
@@ -130,7 +130,7 @@ import Telemetry
         for region in names {
             let listed = self.provisionedGlobals[region] ?? []
             scaled.formUnion(listed.map { Table(region: region, name: $0.table) })
-            self.withScaling(in: region) { scaling, cloudWatch, now in
+            self.withScalingState(in: region) { scaling, cloudWatch, now in
                 scaling.advance(to: now, &cloudWatch)
                 scaled.formUnion(scaling.tables.map { Table(region: region, name: $0) })
                 busy.formUnion(scaling.busyTables.map { Table(region: region, name: $0) })
@@ -144,11 +144,11 @@ import Telemetry
             guard isLate || poll.isDue || busy.contains(table) else { continue }
             if !names.contains(table.region) {
                 self.polls[table] = nil
-            } else if !scaled.contains(table), !poll.hasNotes {
+            } else if !scaled.contains(table), !poll.catalogHasSettings {
                 // A request that waits for the last poll still needs its result.
                 guard poll.beganAt + Self.timeout < self.context.loop.now else { continue }
                 self.polls[table] = nil
-                self.withScaling(in: table.region) { $0.observeTable(table.name, as: nil, &$1, at: $2) }
+                self.withScalingState(in: table.region) { $0.observeTable(table.name, as: nil, &$1, at: $2) }
             } else if freeSlots > 0 {
                 freeSlots -= 1
                 self.startPoll(table)
@@ -160,17 +160,17 @@ import Telemetry
     ///
     /// The state is created on first use.
     @discardableResult
-    private func withScaling<Output>(
+    private func withScalingState<Output>(
         in region: String,
         _ body: (inout AutoScaling, inout CloudWatch, WallTime) -> Output
     ) -> Output {
-        var scaling = self.regions.removeValue(forKey: region) ?? self.loadScaling(region)
+        var scaling = self.regions.removeValue(forKey: region) ?? self.loadScalingState(of: region)
         let now = self.context.now
         let output = body(&scaling, &self.monitoring[region], now)
         if self.savedRevisions[region] != scaling.revision {
             self.savedRevisions[region] = scaling.revision
             self.context.store.save(scaling.saved, as: "scaling-" + region)
-            self.monitoring.save(region)
+            self.monitoring.saveAlarms(in: region)
         }
         let activities = scaling.drainEndedActivities()
         self.regions[region] = scaling
@@ -178,13 +178,13 @@ import Telemetry
         return output
     }
 
-    private func loadScaling(_ region: String) -> AutoScaling {
+    private func loadScalingState(of region: String) -> AutoScaling {
         let now = self.context.now
         var scaling = AutoScaling(
             region: region,
             seed: XXHash64.hash(Array(region.utf8), seed: now.nanoseconds)
         )
-        scaling.restore(self.context.store.load("scaling-" + region) ?? [:], at: now)
+        scaling.restoreState(self.context.store.load("scaling-" + region) ?? [:], at: now)
         self.savedRevisions[region] = scaling.revision
         return scaling
     }
@@ -194,7 +194,7 @@ import Telemetry
     /// Polls a table again and waits for the result.
     ///
     /// Returns false if the table was not described in time.
-    private func refresh(_ table: Table) async -> Bool {
+    private func refreshTable(_ table: Table) async -> Bool {
         let deadline = self.context.loop.now + Self.timeout
         guard await self.waitForPoll(of: table, until: deadline) else { return false }
         self.startPoll(table)
@@ -218,7 +218,7 @@ import Telemetry
         self.polls[table, default: PollState()].isInFlight = true
         self.polls[table]?.isDue = false
         self.polls[table]?.beganAt = now
-        MainLoop.start {
+        MainLoop.startTask {
             await self.pollTable(table)
             self.polls[table]?.isInFlight = false
         }
@@ -236,19 +236,19 @@ import Telemetry
         guard let response, response["Table"] != nil || isAbsent else {
             let since = self.polls[table]?.unreachableSince ?? self.context.now
             self.polls[table]?.unreachableSince = since
-            return self.withScaling(in: table.region) { scaling, _, now in
+            return self.withScalingState(in: table.region) { scaling, _, now in
                 scaling.handleUnreachable(table.name, since: since, at: now)
             }
         }
         self.polls[table]?.unreachableSince = nil
         let observation = response["Table"].map { ObservedTableCapacity($0) }
-        let update = self.withScaling(in: table.region) { scaling, cloudWatch, now in
+        let update = self.withScalingState(in: table.region) { scaling, cloudWatch, now in
             scaling.observeTable(table.name, as: observation, &cloudWatch, at: now)
             return scaling.nextUpdate(of: table.name)
         }
         self.setUpScaling(of: table, replicas: observation?.replicas)
         guard let observation else {
-            self.polls[table]?.hasNotes = false
+            self.polls[table]?.catalogHasSettings = false
             return
         }
         await self.publishSettings(of: table, observed: observation)
@@ -268,21 +268,21 @@ import Telemetry
             response?["TableDescription"] == nil ? before : self.context.loop.now + Self.propagationDelay
         guard let response else { return }
         let message = response.errorMessage ?? ""
-        self.withScaling(in: table.region) { scaling, _, now in
-            guard let type = response.errorName else { return scaling.handleAccepted(update) }
+        self.withScalingState(in: table.region) { scaling, _, now in
+            guard let type = response.errorName else { return scaling.handleUpdateAccepted(update) }
             let isRejected =
                 type.hasSuffix("LimitExceededException") || type.hasSuffix("ValidationException")
             // "will not change" means that another replica's policy, or an attempt whose response
             // was lost, already applied it.
             guard isRejected, !message.contains("will not change") else { return }
-            scaling.handleRejected(update, message, at: now)
+            scaling.handleUpdateRejected(update, message, at: now)
         }
     }
 
     // MARK: Global tables
 
     /// Serves DynamoDB's `UpdateTableReplicaAutoScaling`, which the gateway forwards here.
-    private func scaleReplicas(_ input: JSONValue, _ region: String) async throws(ServiceFailure)
+    private func updateReplicaScaling(_ input: JSONValue, in region: String) async throws(ServiceFailure)
         -> ServiceReply
     {
         func unreachableError(_ region: String) -> ServiceFailure {
@@ -296,34 +296,34 @@ import Telemetry
         guard let name = response["TableAutoScalingDescription"]?["TableName"]?.string else {
             return ServiceReply(response, .json10, status: 400)
         }
-        guard await self.refresh(Table(region: region, name: name)),
-            let plan = try self.regions[region]?.plan(input, of: name)
+        guard await self.refreshTable(Table(region: region, name: name)),
+            let plan = try self.regions[region]?.planReplicaScaling(input, of: name)
         else { throw unreachableError(region) }
         let others = Set(plan.map(\.region)).subtracting([region]).sorted()
         for other in others {
-            guard await self.refresh(Table(region: other, name: name)) else { throw unreachableError(other) }
+            guard await self.refreshTable(Table(region: other, name: name)) else { throw unreachableError(other) }
         }
-        try self.dryRun(plan)
+        try self.validatePlan(plan)
         for part in plan {
-            let result = self.withScaling(in: part.region) { scaling, cloudWatch, now in
-                Result { () throws(ServiceFailure) in try scaling.apply(part, &cloudWatch, at: now) }
+            let result = self.withScalingState(in: part.region) { scaling, cloudWatch, now in
+                Result { () throws(ServiceFailure) in try scaling.applyReplicaScaling(part, &cloudWatch, at: now) }
             }
             try result.get()
         }
         // Refresh, so that the next description has the new settings.
         for region in [region] + others {
-            _ = await self.refresh(Table(region: region, name: name))
+            _ = await self.refreshTable(Table(region: region, name: name))
         }
         return ServiceReply(response, .json10)
     }
 
     /// Applies a plan to copies of the state, so that a rejection in one region changes no other.
-    private func dryRun(_ plan: [ReplicaScaling]) throws(ServiceFailure) {
+    private func validatePlan(_ plan: [ReplicaScalingChange]) throws(ServiceFailure) {
         for region in Set(plan.map(\.region)).sorted() {
-            var (scaling, cloudWatch) = self.withScaling(in: region) { scaling, cloudWatch, _ in (scaling, cloudWatch) }
+            var (scaling, cloudWatch) = self.withScalingState(in: region) { scaling, cloudWatch, _ in (scaling, cloudWatch) }
             for part in plan where part.region == region {
                 do throws(ServiceFailure) {
-                    try scaling.apply(part, &cloudWatch, at: self.context.now)
+                    try scaling.applyReplicaScaling(part, &cloudWatch, at: self.context.now)
                 } catch {
                     throw ServiceFailure(error.code, "In \(region): \(error.message)")
                 }
@@ -356,8 +356,8 @@ import Telemetry
             self.copyScaling(of: source, toNewReplica: table.region)
         }
         self.polls[table]?.replicas = replicas
-        let peers = others.map { self.withScaling(in: $0) { scaling, _, _ in scaling } }
-        let failures = self.withScaling(in: table.region) {
+        let peers = others.map { self.withScalingState(in: $0) { scaling, _, _ in scaling } }
+        let failures = self.withScalingState(in: table.region) {
             $0.setUpWriteScaling(of: table.name, replicas: peers, &$1, at: $2)
         }
         self.logFailures(failures, in: table.region)
@@ -369,7 +369,7 @@ import Telemetry
             let source = self.regions[table.region]
         else { return }
         self.polls[table]?.replicas?.append(region)
-        let failures = self.withScaling(in: region) { $0.copyTargets(table.name, from: source, &$1, at: $2) }
+        let failures = self.withScalingState(in: region) { $0.copyTargets(table.name, from: source, &$1, at: $2) }
         self.logFailures(failures, in: region)
     }
 
@@ -390,16 +390,16 @@ import Telemetry
             for region in observation.replicas {
                 let replica = Table(region: region, name: table.name)
                 self.polls[replica, default: PollState()].isDue = true
-                if !notes.isEmpty { self.polls[replica]?.hasNotes = true }
+                if !notes.isEmpty { self.polls[replica]?.catalogHasSettings = true }
             }
             // Assume that the catalog holds settings until it confirms otherwise.
-            self.polls[table]?.hasNotes = true
+            self.polls[table]?.catalogHasSettings = true
             let body: JSONValue = ["TableName": .string(table.name), "Notes": .array(notes)]
             guard let response = await self.queryRegion("NoteAutoScaling", body, table.region),
                 response.errorName == nil
             else { return }
             self.polls[table]?.publishedSettings = published
         }
-        self.polls[table]?.hasNotes = !notes.isEmpty
+        self.polls[table]?.catalogHasSettings = !notes.isEmpty
     }
 }

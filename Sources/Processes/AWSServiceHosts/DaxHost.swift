@@ -12,12 +12,12 @@ import Topology
 /// manager.
 @MainLoop public final class DaxHost: ServiceHost {
     /// The cluster's current topology, ports and port offset.
-    typealias Layout = (topology: Topology, ports: ClusterPorts, offset: Int)
+    typealias PortLayout = (topology: Topology, ports: ClusterPorts, offset: Int)
 
     public let signingName = "dax"
     private let context: ServiceContext
     private let manager: DaxProcessManager
-    private let layout: () -> Layout
+    private let layout: () -> PortLayout
     private var services: [String: DaxService] = [:]
     /// The last saved state, by region.
     private var savedState: JSONValue
@@ -28,7 +28,7 @@ import Topology
     /// highest first, so that regions that join later find their own slots free.
     private static let slots = (0..<14).reversed() + Array(14..<DaxQuotas.slots)
 
-    init(_ context: ServiceContext, _ manager: DaxProcessManager, layout: @escaping () -> Layout) {
+    init(_ context: ServiceContext, _ manager: DaxProcessManager, layout: @escaping () -> PortLayout) {
         self.context = context
         self.manager = manager
         self.layout = layout
@@ -41,13 +41,13 @@ import Topology
     }
 
     /// Restarts the DAX clusters that were created in an earlier run.
-    public func resume() async throws(ClusterError) {
+    public func restartSavedClusters() async throws(ClusterError) {
         let (topology, own, _) = self.layout()
         let ports = self.plans.flatMap(\.ports)
         let running = self.manager.clusters.filter { $0.plan.origin == .api }.map(\.plan.port)
         // A request during startup may already have started them.
         guard running.isEmpty, !ports.isEmpty else { return }
-        let reserved = own.all(topology)
+        let reserved = own.allPorts(for: topology)
         for (port, purpose) in ports {
             guard let other = reserved.first(where: { $0.port == port }) else { continue }
             throw ClusterError(
@@ -56,10 +56,10 @@ import Topology
                     + "aws dax delete-cluster"
             )
         }
-        if let taken = await PortCheck(on: self.context.loop).conflicts(ports).first {
+        if let taken = await PortCheck(on: self.context.loop).findConflicts(ports).first {
             throw ClusterError(taken.text, hint: "Stop that process; or choose a --port-offset.")
         }
-        self.manager.setPlans(self.plans, from: .api)
+        self.manager.setClusterPlans(self.plans, from: .api)
     }
 
     public func respond(to call: ServiceCall) async -> ServiceReply {
@@ -68,9 +68,9 @@ import Topology
             return ServiceReply(failure, .json11)
         }
         let region = call.region
-        await self.manager.poll(self.manager.clusters.filter { $0.plan.region == region })
+        await self.manager.pollNodes(of: self.manager.clusters.filter { $0.plan.region == region })
         var service = self.services[region] ?? DaxService(region: region)
-        let observation = self.observation(of: region, withSlot: call.operation == "CreateCluster")
+        let observation = self.makeHostState(of: region, withFreeSlot: call.operation == "CreateCluster")
         let reply: ServiceReply
         do throws(ServiceFailure) {
             let output = try service.handleRequest(call.operation, input, observation, at: self.context.now)
@@ -110,14 +110,14 @@ import Topology
         self.savedState = saved
         let names = { self.manager.clusters.map { "\($0.plan.name) in \($0.plan.region)" } }
         let before = names()
-        self.manager.setPlans(self.plans, from: .api)
+        self.manager.setClusterPlans(self.plans, from: .api)
         for name in Set(before).symmetricDifference(names()).sorted() {
             let action = before.contains(name) ? "deleted" : "created"
             self.context.logEvent("DAX cluster \(name) was \(action)")
         }
     }
 
-    private var plans: [DaxPlan] {
+    private var plans: [DaxClusterLayout] {
         let (topology, ports, offset) = self.layout()
         return topology.presentRegions.flatMap { region in
             (self.services[region.name]?.desiredClusters ?? []).map { order in
@@ -126,7 +126,7 @@ import Topology
                 settings.itemLifetime = order.lifetimes.item
                 settings.pageLifetime = order.lifetimes.page
                 let port = UInt16(clamping: topology.daxPort(slot: order.slot) + offset)
-                return DaxPlan(
+                return DaxClusterLayout(
                     order.name,
                     in: region.name,
                     from: .api,
@@ -138,12 +138,12 @@ import Topology
         }
     }
 
-    private func observation(of name: String, withSlot: Bool) -> DaxHostState {
+    private func makeHostState(of name: String, withFreeSlot: Bool) -> DaxHostState {
         let (topology, _, offset) = self.layout()
         var observation = DaxHostState(firstPort: topology.daxPort(slot: 0) + offset)
         guard let region = topology.region(named: name) else { return observation }
         if !region.zones.isEmpty { observation.zones = region.zones }
-        if withSlot { observation.freeSlot = self.freeSlot() }
+        if withFreeSlot { observation.freeSlot = self.findFreePortSlot() }
         observation.otherRegionClusters = self.services.filter { $0.key != name }.flatMap(\.value.desiredClusters)
         for cluster in self.manager.clusters where cluster.plan.region == name {
             let plan = cluster.plan
@@ -151,7 +151,7 @@ import Topology
             guard plan.origin == .topology else { continue }
             observation.declared = DaxClusterSpec(
                 name: plan.name,
-                slot: topology.daxSlot(of: region),
+                slot: topology.daxPortRangeIndex(of: region),
                 nodes: plan.nodes.map { DaxClusterSpec.Node(position: $0.index, zone: $0.zone) },
                 lifetimes: DaxTTLs(
                     item: plan.settings.itemLifetime,
@@ -165,12 +165,12 @@ import Topology
     /// Returns a slot whose ports are all free.
     ///
     /// Nodes bind their discovery port as shared, so a clash would go unnoticed later.
-    private func freeSlot() -> Int? {
+    private func findFreePortSlot() -> Int? {
         let (topology, ports, offset) = self.layout()
         let taken =
-            topology.presentRegions.map(topology.daxSlot)
+            topology.presentRegions.map(topology.daxPortRangeIndex)
             + self.services.values.flatMap(\.desiredClusters).map(\.slot)
-        let reserved = Set(ports.all(topology).map { Int($0.port) })
+        let reserved = Set(ports.allPorts(for: topology).map { Int($0.port) })
         return Self.slots.first { slot in
             let first = topology.daxPort(slot: slot) + offset
             return !taken.contains(slot)

@@ -21,11 +21,11 @@ import Topology
     private let loop: EventLoop
     private let settings: AgentSettings
     private let http: HTTPClient
-    private let sleeper: Sleeper
+    private let sleeper: InterruptibleSleep
     private let nodeManager: AgentNodeManager
     private let discovery: AgentDiscovery
-    private let starts: StartCountExchange
-    private var folder: AgentFolder
+    private let startCounts: StartCountExchange
+    private var folder: AgentDirectory
     private var lease: SupervisorLease
     private var desiredState = AgentOrder.Wish.running
     /// Whether cluster discovery has finished, so that the node may start.
@@ -42,17 +42,17 @@ import Topology
     private var failure: String?
     private var isStopping = false
 
-    init(_ settings: AgentSettings, _ folder: AgentFolder, on loop: EventLoop) {
+    init(_ settings: AgentSettings, _ folder: AgentDirectory, on loop: EventLoop) {
         self.loop = loop
         self.settings = settings
         self.folder = folder
         self.http = HTTPClient(loop, keepsConnections: true)
-        let sleeper = Sleeper(loop)
+        let sleeper = InterruptibleSleep(loop)
         self.sleeper = sleeper
         self.nodeManager = AgentNodeManager(log: folder.log, on: loop) { sleeper.wake() }
         self.lease = SupervisorLease(timeout: settings.healTimeout)
         self.discovery = AgentDiscovery(settings, on: loop)
-        self.starts = StartCountExchange(settings, folder, self.http)
+        self.startCounts = StartCountExchange(settings, folder, self.http)
     }
 
     /// Runs until a stop signal arrives, or throws on a fatal error.
@@ -75,10 +75,10 @@ import Topology
         self.log("is listening on \(self.settings.address.text):\(self.settings.port)")
         var nextDiscoveryAt: UInt64 = 0
         while !self.isStopping, self.failure == nil, !self.nodeManager.hasFailed {
-            await self.step()
+            await self.runControlLoopStep()
             if !self.discovery.isConfirmed, self.loop.now >= nextDiscoveryAt {
                 nextDiscoveryAt = self.loop.now + Self.discoveryInterval
-                MainLoop.start { await self.reconfirmMembership() }
+                MainLoop.startTask { await self.reconfirmMembership() }
             }
             let pause = Self.pauseMilliseconds
             let isSteady = self.isReady && self.failure == nil
@@ -87,9 +87,9 @@ import Topology
         self.isStopping = true
         let hasServed = self.isReady
         self.folder.updateReadyFile(isReady: false)
-        await self.nodeManager.stop(gracefully: true)
-        if hasServed { await self.starts.announceStart(of: self.folder) }
-        try? self.folder.recordDataIfPresent()
+        await self.nodeManager.stopNode(gracefully: true)
+        if hasServed { await self.startCounts.announceStart(of: self.folder) }
+        try? self.folder.updateHasHadData()
         server.close()
         if let failure = self.failure { throw ClusterError(failure, hint: "") }
         guard self.nodeManager.hasFailed else { return self.log("stopped") }
@@ -101,10 +101,10 @@ import Topology
 
     private func log(_ text: String) { self.settings.log(text) }
 
-    private func step() async {
+    private func runControlLoopStep() async {
         if self.lease.expireIfDue(now: self.loop.now) {
             self.log("lost contact with its supervisor and is healing all faults")
-            self.heal()
+            self.healAllFaults()
         }
         // An agent that was reset waits until all the others have been reset too.
         if !self.hasDiscovered, !self.isDiscovering, self.desiredState != .dead || self.folder.identity.initialMembers != nil {
@@ -113,7 +113,7 @@ import Topology
         await self.reconcileProcess()
         self.nodeManager.forwardLog()
         // The next step retries this, and the node's own writes report a full disk.
-        try? self.folder.recordDataIfPresent()
+        try? self.folder.updateHasHadData()
         if self.isReady, Files.isMissing(self.folder.data) {
             self.failure = "\(self.folder.data) was deleted while its node was running"
         }
@@ -121,29 +121,29 @@ import Topology
         guard !self.isReady || self.loop.now >= self.nextPollAt else { return }
         self.nextPollAt = self.loop.now + Self.pollInterval
         await self.pollReadiness()
-        if self.isReady { MainLoop.start { await self.starts.announceStart(of: self.folder) } }
+        if self.isReady { MainLoop.startTask { await self.startCounts.announceStart(of: self.folder) } }
     }
 
     private func discoverCluster() async {
         let (identity, blocker) = (self.folder.identity, self.discovery.blocker)
-        let decision = await self.discovery.runRound(ownReport: self.report)
+        let decision = await self.discovery.runDiscoveryRound(ownReport: self.report)
         if self.discovery.blocker != blocker { self.log(self.discovery.blocker) }
         // The agent may have been reset in the meantime.
         guard self.folder.identity == identity else { return }
         do throws(FileError) {
             switch decision {
             case nil, .waitForAgents, .noRegionQuorum, .foreign: return
-            case .bootstrap(let list): try self.folder.join(initialMembers: list, hasHadData: false)
-            case .resume(let list): try self.folder.join(initialMembers: list, hasHadData: self.folder.hasHadData)
+            case .bootstrap(let list): try self.folder.joinCluster(initialMembers: list, hasHadData: false)
+            case .resume(let list): try self.folder.joinCluster(initialMembers: list, hasHadData: self.folder.hasHadData)
             case .rejoin(let list):
                 self.log(
                     "is rejoining with an empty disk: the node will be rebuilt from its region"
                 )
-                try self.folder.join(initialMembers: list, hasHadData: true)
+                try self.folder.joinCluster(initialMembers: list, hasHadData: true)
             }
             // This disk's ID has had data, so the empty folder is a copy from before the first
             // start.
-            if !self.folder.holdsData, self.discovery.lastStart(of: identity.disk) > 0 {
+            if !self.folder.holdsData, self.discovery.startCount(ofDisk: identity.disk) > 0 {
                 try self.folder.assignReplacementDiskID()
             }
             self.hasDiscovered = true
@@ -159,7 +159,7 @@ import Topology
         let identity = self.folder.identity
         self.isDiscovering = true
         defer { self.isDiscovering = false }
-        let decision = await self.discovery.runRound(ownReport: self.report)
+        let decision = await self.discovery.runDiscoveryRound(ownReport: self.report)
         guard self.folder.identity == identity else { return }
         if case .resume(let list) = decision, list == identity.initialMembers { return }
         guard decision != nil else { return }
@@ -168,33 +168,33 @@ import Topology
                 ? self.discovery.blocker : "received the cluster's initial membership"
         )
         self.hasDiscovered = false
-        await self.nodeManager.stop(gracefully: true)
+        await self.nodeManager.stopNode(gracefully: true)
     }
 
     // MARK: The node
 
     /// Moves the node's process toward the desired state, as far as is possible now.
     private func reconcileProcess() async {
-        if self.desiredState == .dead { await self.nodeManager.stop(gracefully: false) }
+        if self.desiredState == .dead { await self.nodeManager.stopNode(gracefully: false) }
         let mayStart = self.hasDiscovered && !self.nodeManager.hasCorruptData && !self.nodeManager.hasFailed
         if self.desiredState != .dead, self.nodeManager.process == nil, mayStart, !self.isStopping {
             do throws(LoopError) {
-                try? self.folder.recordDataIfPresent()
-                let (origin, disk) = (self.discovery.origin, self.folder.identity.disk)
-                let last = self.discovery.lastStart(of: disk)
-                try self.nodeManager.start(
-                    self.settings.nodeArguments(in: self.folder, origin: origin, lastStart: last)
+                try? self.folder.updateHasHadData()
+                let (origin, disk) = (self.discovery.clockOrigin, self.folder.identity.disk)
+                let last = self.discovery.startCount(ofDisk: disk)
+                try self.nodeManager.startNode(
+                    arguments: self.settings.nodeArguments(in: self.folder, origin: origin, lastStart: last)
                 )
                 self.resumedAt = self.folder.hasHadData ? self.loop.now + origin : nil
             } catch {
                 self.failure = error.description
             }
         }
-        self.nodeManager.set(isFrozen: self.desiredState == .frozen && !self.isStopping)
-        if self.nodeManager.process?.isFrozen != false { self.set(isReady: false) }
+        self.nodeManager.setFrozen(self.desiredState == .frozen && !self.isStopping)
+        if self.nodeManager.process?.isFrozen != false { self.setReady(false) }
     }
 
-    private func set(isReady: Bool) {
+    private func setReady(_ isReady: Bool) {
         self.isReady = isReady
         self.folder.updateReadyFile(isReady: isReady)
     }
@@ -203,11 +203,11 @@ import Topology
         guard let process = self.nodeManager.process, !process.isFrozen else { return }
         let port = self.settings.clientPort
         // Unlike its status, a node's change counters cost little while it is idle.
-        let request = NodeAPI.changes.request(port: port, timeoutMilliseconds: 1_000)
+        let request = NodeAPI.changes.makeRequest(port: port, timeoutMilliseconds: 1_000)
         let result = await self.http.send(request)
-        let status = self.responses.response(result, port: port)
+        let status = self.responses.decodeResponse(result, port: port)
         guard self.nodeManager.process == process else { return }
-        self.set(isReady: status?.ready == true && status?.disk == "ok")
+        self.setReady(status?.ready == true && status?.disk == "ok")
     }
 
     private func sendPendingRequests() async {
@@ -223,7 +223,7 @@ import Topology
         if await self.http.call(NodeAPI.reloadKeys, port: port) == nil { self.pendingRequests.keys = true }
     }
 
-    private func heal() {
+    private func healAllFaults() {
         self.desiredState = .running
         // A new process starts without faults, so only a running one needs healing.
         if self.nodeManager.process != nil { self.pendingRequests.heal = true }
@@ -233,15 +233,15 @@ import Topology
 
     private var report: AgentReport {
         var report = AgentReport()
-        (report.shape, report.file) = (self.settings.shape, self.settings.fileDigest)
+        (report.shape, report.file) = (self.settings.topologyDigest, self.settings.fileDigest)
         (report.disk, report.founders) = (self.folder.identity.disk, self.folder.identity.initialMembers)
         (report.nodeProcess, report.isDamaged) = (self.nodeManager.process, self.nodeManager.hasCorruptData)
         let absence = self.hasDiscovered ? self.nodeManager.lastExit : "its agent " + self.discovery.blocker
         report.absence = self.nodeManager.process == nil ? absence : nil
         report.healings = self.selfHealCount
-        (report.clockNs, report.wallNs) = (self.loop.now + self.discovery.origin, TimeText.now)
+        (report.clockNs, report.wallNs) = (self.loop.now + self.discovery.clockOrigin, LocalTimeFormat.now)
         (report.isClockSet, report.keysAtNs) = (self.discovery.isClockSet, self.folder.keys.savedAt)
-        (report.starts, report.resumedAtNs) = (self.starts.known.json, self.resumedAt)
+        (report.starts, report.resumedAtNs) = (self.startCounts.peerCounts.json, self.resumedAt)
         return report
     }
 
@@ -249,7 +249,7 @@ import Topology
         var router = Router()
         router.add(AgentAPI.report) { _, _ in self.report }
         router.add(AgentAPI.keys) { _, _ in self.folder.keys }
-        router.add(AgentAPI.recordStart) { (start, _) throws(APIError) in try self.starts.recordPeerStart(start)
+        router.add(AgentAPI.recordStart) { (start, _) throws(APIError) in try self.startCounts.recordPeerStart(start)
         }
         let invalid = APIError(400, "cannot parse the command; check that the Atoll versions match")
         router.add(AgentAPI.order, invalid: { _ in invalid }) { (command, _) async throws(APIError) in
@@ -259,14 +259,14 @@ import Topology
     }
 
     private func handleCommand(_ command: AgentOrder) async throws(APIError) -> AgentReport {
-        guard command.shape == self.settings.shape else {
+        guard command.shape == self.settings.topologyDigest else {
             throw APIError(409, AgentReport.topologyMismatch)
         }
         var problem: String?
-        switch self.lease.admit(command, now: self.loop.now) {
+        switch self.lease.admitCommand(command, now: self.loop.now) {
         case .reject(let other): throw APIError(409, AgentReport.otherSupervisor + other)
         // Ignore its outdated desired state, but still run its action, which is sent only once.
-        case .outdated: if command.wish == self.desiredState { problem = await self.execute(command) }
+        case .outdated: if command.wish == self.desiredState { problem = await self.executeCommand(command) }
         case .accept:
             if command.wish != self.desiredState {
                 self.log("received a new desired state for its node: \(command.wish.rawValue)")
@@ -275,7 +275,7 @@ import Topology
             // The supervisor sends the active faults to the node itself.
             if self.pendingRequests.heal { self.selfHealCount += 1 }
             self.pendingRequests.heal = false
-            problem = await self.execute(command)
+            problem = await self.executeCommand(command)
         }
         self.sleeper.wake()
         var report = self.report
@@ -285,10 +285,10 @@ import Topology
     }
 
     /// Executes a command, and returns any failure as a phrase to follow "its agent".
-    private func execute(_ command: AgentOrder) async -> String? {
+    private func executeCommand(_ command: AgentOrder) async -> String? {
         if command.deed == .detach {
             self.log("was detached from its supervisor and is healing all faults")
-            self.heal()
+            self.healAllFaults()
         }
         if command.deed != nil { self.nodeManager.hasCorruptData = false }
         await self.reconcileProcess()
@@ -306,7 +306,7 @@ import Topology
                 return "cannot delete the data of a running node"
             }
             self.log("is deleting the data of its node")
-            try self.folder.erase()
+            try self.folder.eraseNodeData()
             guard command.deed == .forget else { return nil }
             try self.folder.resetIdentity()
             self.hasDiscovered = false

@@ -9,7 +9,7 @@ public enum AgentCommand {
     public static let all = CommandSpec.parse(
         """
             agent: run one node on this host, for a remote "atoll up --attach"
-            TOPOLOGY: a file with 'hosts', the same on every host; \(HostsKey.variable) is the key
+            TOPOLOGY: a file with 'hosts', the same on every host; \(HostsPreSharedKey.variable) is the key
             --node NAME: the node to run
             --host NAME: select the node by its host instead
             --data FOLDER: data directory (required); FOLDER/ready exists while the node is ready
@@ -24,7 +24,7 @@ public enum AgentCommand {
 
     public static func run(_ command: ParsedCommand) throws -> Int32 {
         let settings = try AgentSettings(command)
-        guard let path = command.value("--data") else {
+        guard let path = command.optionValue("--data") else {
             throw ClusterError("an agent requires a data directory", hint: "Specify --data FOLDER.")
         }
         raiseFileDescriptorLimit()
@@ -42,13 +42,13 @@ public enum AgentCommand {
         on loop: EventLoop
     ) async -> ClusterError? {
         do throws(TLSError) {
-            loop.hostDirectory = try HostsKey.hostDirectory(of: settings.hosts, listensAt: settings.address)
+            loop.hostDirectory = try HostsPreSharedKey.makeHostDirectory(of: settings.hosts, listensAt: settings.address)
         } catch {
             return ClusterError(error.message, hint: "")
         }
         do throws(ClusterError) {
             let (name, topology) = (settings.node.name, settings.topology)
-            let folder = try AgentFolder(path, for: name, of: topology, text: settings.text)
+            let folder = try AgentDirectory(path, for: name, of: topology, text: settings.text)
             try await Agent(settings, folder, on: loop).run()
             return nil
         } catch {

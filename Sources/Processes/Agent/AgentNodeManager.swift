@@ -25,7 +25,7 @@ import Glibc
     var hasCorruptData = false
     /// Whether the node exited unexpectedly for any other reason.
     private(set) var hasFailed = false
-    private var isEnding = false
+    private var isStopping = false
     private var waiters: [CheckedContinuation<Void, Never>] = []
     /// The offset in the log at which the last process started.
     private var logStart = 0
@@ -38,7 +38,7 @@ import Glibc
         self.forwardedBytes = Files.size(log)
     }
 
-    func start(_ arguments: [String]) throws(LoopError) {
+    func startNode(arguments: [String]) throws(LoopError) {
         precondition(self.child == nil, "the node runs already")
         let log = try Files.openLog(self.log)
         defer { close(log) }
@@ -47,13 +47,13 @@ import Glibc
         let child = try self.loop.spawn(command) { self.handleExit(status: $0, signal: $1) }
         self.child = child
         self.process = AgentReport.Process(id: randomName(), pid: child.pid)
-        self.isEnding = false
+        self.isStopping = false
     }
 
     private func handleExit(status: Int64, signal: Int32) {
         (self.child, self.process) = (nil, nil)
         self.hasCorruptData = signal == 0 && status == Int64(ExitCode.corruptData)
-        self.hasFailed = !self.isEnding && !self.hasCorruptData
+        self.hasFailed = !self.isStopping && !self.hasCorruptData
         let lastLine = Files.lastLine(self.log, after: self.logStart) ?? "?"
         let end = ChildProcess.exitDescription(status: status, signal: signal)
         let cause = self.hasCorruptData ? "its data is corrupt" : end
@@ -64,7 +64,7 @@ import Glibc
         self.onExit()
     }
 
-    func set(isFrozen: Bool) {
+    func setFrozen(_ isFrozen: Bool) {
         guard let process = self.process, process.isFrozen != isFrozen,
             (try? self.child?.kill(isFrozen ? SIGSTOP : SIGCONT)) != nil
         else { return }
@@ -72,13 +72,13 @@ import Glibc
     }
 
     /// Stops the process and waits until it has exited.
-    func stop(gracefully: Bool) async {
+    func stopNode(gracefully: Bool) async {
         guard let child = self.child else { return }
-        self.isEnding = true
+        self.isStopping = true
         try? child.kill(gracefully ? SIGTERM : SIGKILL)
         // A frozen process would not see the request.
-        self.set(isFrozen: false)
-        let killTimer = self.loop.timer(afterNanoseconds: Self.gracePeriod) { try? child.kill(SIGKILL) }
+        self.setFrozen(false)
+        let killTimer = self.loop.startTimer(afterNanoseconds: Self.gracePeriod) { try? child.kill(SIGKILL) }
         await withCheckedContinuation { self.waiters.append($0) }
         killTimer.cancel()
     }
@@ -88,7 +88,7 @@ import Glibc
         let size = Files.size(self.log)
         guard size > self.forwardedBytes else { return self.forwardedBytes = size }
         let limit = min(size - self.forwardedBytes, Self.logBytesMax)
-        Files.write(Files.tail(self.log, limit: limit), to: STDOUT_FILENO)
+        Files.write(Files.readTail(self.log, limit: limit), to: STDOUT_FILENO)
         self.forwardedBytes = size
         if size > Self.logBytesMax, truncate(self.log, 0) == 0 {
             (self.forwardedBytes, self.logStart) = (0, 0)

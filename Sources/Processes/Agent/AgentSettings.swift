@@ -13,11 +13,11 @@ struct AgentSettings: Sendable {
     let address: ListenAddress
     /// How long faults stay active without contact from the supervisor.
     let healTimeout: Nanoseconds
-    let shape: String
+    let topologyDigest: String
     let fileDigest: String
 
     init(_ command: ParsedCommand) throws(ClusterError) {
-        let source = try TopologySource.named(command.positionals[0])
+        let source = try TopologySource.resolve(nameOrPath: command.positionals[0])
         self.topology = source.topology
         guard self.topology.hasHosts else {
             throw ClusterError(
@@ -26,14 +26,14 @@ struct AgentSettings: Sendable {
             )
         }
         self.text = source.bytes
-        self.shape = AgentReport.topologyDigest(of: self.topology)
+        self.topologyDigest = AgentReport.topologyDigest(of: self.topology)
         self.fileDigest = source.digest
-        self.node = try Self.node(command, self.topology)
+        self.node = try Self.selectNode(from: command, in: self.topology)
         self.address = try Self.parseOption("--listen", of: command, default: "0.0.0.0", ListenAddress.init)
         self.healTimeout = try Self.parseOption("--heal-after", of: command, default: "60s") { text in
-            (try? Quantity.duration(text)).flatMap { $0 >= .seconds(1) ? $0 : nil }
+            (try? Quantity.parseDuration(text)).flatMap { $0 >= .seconds(1) ? $0 : nil }
         }
-        let ports = self.topology.hosts(portOffset: 0).keys
+        let ports = self.topology.hostsByPort(portOffset: 0).keys
         self.portOffset = try Self.parseOption("--port-offset", of: command, default: "0") { text in
             Int32(text).map(Int.init).flatMap { offset in
                 ports.allSatisfy { TopologyLimits.ports.contains(Int($0) + offset) } ? offset : nil
@@ -47,7 +47,7 @@ struct AgentSettings: Sendable {
         default standard: String,
         _ read: (String) -> Value?
     ) throws(ClusterError) -> Value {
-        let text = command.value(option) ?? standard
+        let text = command.optionValue(option) ?? standard
         guard let value = read(text) else {
             throw ClusterError(
                 "invalid value for \(option): \(text)",
@@ -57,10 +57,10 @@ struct AgentSettings: Sendable {
         return value
     }
 
-    private static func node(_ command: ParsedCommand, _ topology: Topology) throws(ClusterError)
+    private static func selectNode(from command: ParsedCommand, in topology: Topology) throws(ClusterError)
         -> Topology.Node
     {
-        let (name, host) = (command.value("--node"), command.value("--host"))
+        let (name, host) = (command.optionValue("--node"), command.optionValue("--host"))
         let matching = topology.nodes.filter {
             name ?? $0.name == $0.name && host ?? $0.host == $0.host
         }
@@ -78,27 +78,27 @@ struct AgentSettings: Sendable {
 
     /// Prints a line of the agent's log.
     func log(_ text: String) {
-        Console().print("\(TimeText.localTime(TimeText.now)) agent of \(self.node.name) \(text)\n")
+        Console().print("\(LocalTimeFormat.localTime(LocalTimeFormat.now)) agent of \(self.node.name) \(text)\n")
     }
 
-    private func withOffset(_ port: UInt16) -> UInt16 { UInt16(Int(port) + self.portOffset) }
+    private func applyPortOffset(to port: UInt16) -> UInt16 { UInt16(Int(port) + self.portOffset) }
 
-    var port: UInt16 { self.withOffset(self.node.agentPort) }
-    var clientPort: UInt16 { self.withOffset(self.node.clientPort) }
-    var agentPorts: [UInt16] { self.topology.nodes.map { self.withOffset($0.agentPort) } }
+    var port: UInt16 { self.applyPortOffset(to: self.node.agentPort) }
+    var clientPort: UInt16 { self.applyPortOffset(to: self.node.clientPort) }
+    var agentPorts: [UInt16] { self.topology.nodes.map { self.applyPortOffset(to: $0.agentPort) } }
     /// The indexes of the nodes in the agent's region, including its own.
-    var region: [Int] { self.topology.region(self.node.region).nodes.map { Int($0.index) } }
+    var regionNodes: [Int] { self.topology.region(self.node.region).nodes.map { Int($0.index) } }
 
     /// The host of each port that the agent calls; its own node uses a local address.
     var hosts: [UInt16: String] {
-        var hosts = self.topology.hosts(portOffset: self.portOffset)
+        var hosts = self.topology.hostsByPort(portOffset: self.portOffset)
         for port in [self.port, self.clientPort] {
             hosts[port] = (self.address.isWildcard ? .loopback : self.address).text
         }
         return hosts
     }
 
-    func nodeArguments(in folder: AgentFolder, origin: UInt64, lastStart: UInt32) -> [String] {
+    func nodeArguments(in folder: AgentDirectory, origin: UInt64, lastStart: UInt32) -> [String] {
         [
             "node", "--topology", folder.topologyFile, "--node", self.node.name, "--data",
             folder.data, "--cluster", self.topology.name, "--charter", folder.membershipFile,

@@ -70,7 +70,7 @@ public enum BootstrapDecision: Equatable, Sendable {
 
     /// Whether a majority of all nodes shares this node's list, so that it can never turn out to be
     /// foreign.
-    public static func isConfirmed(_ node: Int, among identities: [DiskIdentity?]) -> Bool {
+    public static func isConfirmedByMajority(_ node: Int, among identities: [DiskIdentity?]) -> Bool {
         guard let name = identities[node]?.initialMembers?.first else { return false }
         return 2 * identities.count { $0?.initialMembers?.first == name } > identities.count
     }

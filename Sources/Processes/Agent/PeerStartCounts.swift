@@ -13,15 +13,15 @@ public struct PeerStartCounts: Equatable, Sendable {
     public init(_ json: JSONValue = [:]) { self.json = json }
 
     /// Returns a disk's start count: zero if it is unknown, and the maximum if it was replaced.
-    public func lastStart(of node: String, disk: String) -> UInt32 {
-        if self.formerDisks(of: node).contains(.string(disk)) { return .max }
+    public func startCount(of node: String, disk: String) -> UInt32 {
+        if self.replacedDisks(of: node).contains(.string(disk)) { return .max }
         guard let known = self.json[node], known["disk"]?.string == disk else { return 0 }
         return UInt32(clamping: known["start"]?.uint64 ?? 0)
     }
 
-    public mutating func record(_ start: UInt32, of node: String, disk: String) {
-        guard start > self.lastStart(of: node, disk: disk) else { return }
-        var former = self.formerDisks(of: node)
+    public mutating func recordStartCount(_ start: UInt32, of node: String, disk: String) {
+        guard start > self.startCount(of: node, disk: disk) else { return }
+        var former = self.replacedDisks(of: node)
         if let known = self.json[node]?["disk"], known != .string(disk) { former.append(known) }
         self.json[node] = [
             "disk": .string(disk), "start": .integer(start),
@@ -29,7 +29,7 @@ public struct PeerStartCounts: Equatable, Sendable {
         ]
     }
 
-    private func formerDisks(of node: String) -> [JSONValue] {
+    private func replacedDisks(of node: String) -> [JSONValue] {
         self.json[node]?["former"]?.array ?? []
     }
 }

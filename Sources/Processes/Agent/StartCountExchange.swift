@@ -13,17 +13,17 @@ import Topology
     private let settings: AgentSettings
     private let http: HTTPClient
     private let file: String
-    private(set) var known: PeerStartCounts
+    private(set) var peerCounts: PeerStartCounts
     private var announcement: AgentAPI.Start?
     /// The ports of the agents that have not confirmed the announcement.
     private var unconfirmedPorts: [UInt16] = []
     private var isSending = false
 
-    init(_ settings: AgentSettings, _ folder: AgentFolder, _ http: HTTPClient) {
+    init(_ settings: AgentSettings, _ folder: AgentDirectory, _ http: HTTPClient) {
         self.settings = settings
         self.http = http
         self.file = folder.path + "/starts.json"
-        self.known = PeerStartCounts((try? JSONValue(parsing: Files.read(self.file))) ?? [:])
+        self.peerCounts = PeerStartCounts((try? JSONValue(parsing: Files.read(self.file))) ?? [:])
     }
 
     /// Saves the start count that another agent reports.
@@ -31,21 +31,21 @@ import Topology
         guard self.settings.topology.node(named: announcement.node) != nil else {
             throw APIError(400, "has no such node")
         }
-        var known = self.known
-        known.record(UInt32(clamping: announcement.start), of: announcement.node, disk: announcement.disk)
+        var known = self.peerCounts
+        known.recordStartCount(UInt32(clamping: announcement.start), of: announcement.node, disk: announcement.disk)
         do throws(FileError) {
             try Files.writeDurably(known.json.serialized(), to: self.file)
         } catch {
             throw APIError(500, error.description)
         }
-        self.known = known
+        self.peerCounts = known
         return Acknowledgment()
     }
 
     /// Sends the node's start count to the agents of its region that have not confirmed it.
     ///
     /// The node must already have served with this data.
-    func announceStart(of folder: AgentFolder) async {
+    func announceStart(of folder: AgentDirectory) async {
         guard let start = folder.startCount else { return }
         let own = self.settings.node
         let announcement = AgentAPI.Start {
@@ -53,7 +53,7 @@ import Topology
         }
         if announcement != self.announcement {
             let ports = self.settings.agentPorts
-            let others = self.settings.region.filter { $0 != Int(own.id.index) }
+            let others = self.settings.regionNodes.filter { $0 != Int(own.id.index) }
             (self.announcement, self.unconfirmedPorts) = (announcement, others.map { ports[$0] })
         } else if self.isSending {
             return
@@ -61,7 +61,7 @@ import Topology
         self.isSending = true
         let targets = self.unconfirmedPorts
         let results = await self.http.sendAll(
-            targets.map { AgentAPI.recordStart.request(announcement, port: $0) }
+            targets.map { AgentAPI.recordStart.makeRequest(announcement, port: $0) }
         )
         self.isSending = false
         guard announcement == self.announcement else { return }

@@ -6,7 +6,7 @@ public import Primitives
 /// An agent has one supervisor at a time, because two would undo each other's faults. Commands
 /// expire when their supervisor goes silent, so that no fault outlives it.
 public struct SupervisorLease: Sendable {
-    public enum Verdict: Equatable, Sendable {
+    public enum CommandDecision: Equatable, Sendable {
         case accept
         /// A later command has already arrived.
         case outdated
@@ -25,7 +25,7 @@ public struct SupervisorLease: Sendable {
     /// `timeout` is how long commands stay in effect without contact.
     public init(timeout: Nanoseconds) { self.timeout = timeout }
 
-    public mutating func admit(_ command: AgentOrder, now: UInt64) -> Verdict {
+    public mutating func admitCommand(_ command: AgentOrder, now: UInt64) -> CommandDecision {
         if let known = self.supervisor {
             if known.name == command.supervisor {
                 guard command.sequence > known.sequence else { return .outdated }

@@ -25,35 +25,35 @@ struct CacheConfiguration {
     /// The port of the region's DynamoDB endpoint.
     let databasePort: UInt16
     let nodes: [Node]
-    let own: Node
+    let ownNode: Node
     let settings: CacheSettings
     /// The path of the file of attribute lists.
-    let lists: String
+    let attributeListsPath: String
     /// Whether the node talks only to processes of its own user.
     let isClosedInside: Bool
 
     init(path: String, index: Int) throws(CacheHostError) {
         let json: JSONValue
         do throws(InputError) {
-            json = try TextFile(path, limit: InputLimit("a configuration", mebibytes: 16)).json()
+            json = try TextFile(path, limit: InputLimit("a configuration", mebibytes: 16)).parseJSON()
         } catch {
             throw CacheHostError(message: error.description)
         }
-        func require<Value>(_ value: Value?, _ name: String) throws(CacheHostError) -> Value {
+        func requireField<Value>(_ value: Value?, _ name: String) throws(CacheHostError) -> Value {
             guard let value else { throw CacheHostError(message: "\(path) has no valid \(name)") }
             return value
         }
-        func port(_ json: JSONValue, _ name: String) throws(CacheHostError) -> UInt16 {
-            try require(json[name]?.int.flatMap { UInt16(exactly: $0) }, name)
+        func parsePort(_ json: JSONValue, _ name: String) throws(CacheHostError) -> UInt16 {
+            try requireField(json[name]?.int.flatMap { UInt16(exactly: $0) }, name)
         }
-        func amount(_ name: String) throws(CacheHostError) -> UInt64 {
-            min(try require(json[name]?.uint64, name), 1 << 60)
+        func parseUnsignedField(_ name: String) throws(CacheHostError) -> UInt64 {
+            min(try requireField(json[name]?.uint64, name), 1 << 60)
         }
-        self.cluster = try require(json["cluster"]?.string, "cluster")
-        self.region = try require(json["region"]?.string, "region")
-        self.port = try port(json, "port")
-        self.databasePort = try port(json, "database")
-        self.lists = try require(json["lists"]?.string, "lists")
+        self.cluster = try requireField(json["cluster"]?.string, "cluster")
+        self.region = try requireField(json["region"]?.string, "region")
+        self.port = try parsePort(json, "port")
+        self.databasePort = try parsePort(json, "database")
+        self.attributeListsPath = try requireField(json["lists"]?.string, "lists")
         self.isClosedInside = json["isClosedInside"] == true
         var nodes: [Node] = []
         for node in json["nodes"]?.array ?? [] {
@@ -62,19 +62,19 @@ struct CacheConfiguration {
             }
             nodes.append(
                 Node(
-                    index: try require(free.first { $0 == node["place"]?.int }, "place"),
-                    name: try require(node["name"]?.string, "name"),
-                    zone: try require(node["zone"]?.string, "zone"),
-                    port: try port(node, "port")
+                    index: try requireField(free.first { $0 == node["place"]?.int }, "place"),
+                    name: try requireField(node["name"]?.string, "name"),
+                    zone: try requireField(node["zone"]?.string, "zone"),
+                    port: try parsePort(node, "port")
                 )
             )
         }
         self.nodes = nodes
-        self.own = try require(nodes.first { $0.index == index }, "node at place \(index)")
+        self.ownNode = try requireField(nodes.first { $0.index == index }, "node at place \(index)")
         var settings = CacheSettings()
-        settings.itemLifetime = try amount("itemLifetimeNs")
-        settings.pageLifetime = try amount("pageLifetimeNs")
-        settings.bytesMax = Int(try amount("bytesMax"))
+        settings.itemLifetime = try parseUnsignedField("itemLifetimeNs")
+        settings.pageLifetime = try parseUnsignedField("pageLifetimeNs")
+        settings.bytesMax = Int(try parseUnsignedField("bytesMax"))
         self.settings = settings
     }
 

@@ -5,7 +5,7 @@ import Primitives
 /// Handles the protocol of one inbound connection: DAX, HTTP or the peer stream.
 protocol CacheProtocolHandler: AnyObject {
     /// The buffered bytes of requests that have no response yet.
-    var heldBytes: Int { get }
+    var bufferedBytes: Int { get }
     func handleRead(_ bytes: UnsafeRawBufferPointer)
     /// Called when all buffered output has been sent.
     func handleDrain()
@@ -15,7 +15,7 @@ protocol CacheProtocolHandler: AnyObject {
 }
 
 extension CacheProtocolHandler {
-    var heldBytes: Int { 0 }
+    var bufferedBytes: Int { 0 }
     func handleEndOfInput() -> Bool { false }
     func handleClose() {}
 }
@@ -70,7 +70,7 @@ final class CacheConnectionTable {
         let now = self.server.loop.now
         guard now - self.sweptAt >= .seconds(1) else { return }
         self.sweptAt = now
-        let all = self.clients.values.map { (tcp: $0.tcp, bytes: $0.handler?.heldBytes ?? 0) }
+        let all = self.clients.values.map { (tcp: $0.tcp, bytes: $0.handler?.bufferedBytes ?? 0) }
         TCPConnection.abortSlowReaders(
             all.map(\.tcp),
             beyond: CacheHostLimits.unreadBytesMax,

@@ -9,7 +9,7 @@ import JSON
 /// A client that speaks DynamoDB over HTTP: item operations use the cache, and all others bypass
 /// it.
 final class CacheHTTPConnection: CacheProtocolHandler {
-    private static let cached = Set(
+    private static let cachedOperations = Set(
         [
             "GetItem", "BatchGetItem", "Query", "Scan", "TransactGetItems", "PutItem", "UpdateItem",
             "DeleteItem", "BatchWriteItem", "TransactWriteItems",
@@ -28,7 +28,7 @@ final class CacheHTTPConnection: CacheProtocolHandler {
 
     init(_ server: CacheServer, _ tcp: TCPConnection) { (self.server, self.tcp) = (server, tcp) }
 
-    var heldBytes: Int { self.parser.pendingBytes + (self.request?.body.count ?? 0) }
+    var bufferedBytes: Int { self.parser.pendingBytes + (self.request?.body.count ?? 0) }
 
     func handleRead(_ bytes: UnsafeRawBufferPointer) {
         self.parser.append(bytes)
@@ -50,13 +50,13 @@ final class CacheHTTPConnection: CacheProtocolHandler {
         while self.request == nil, !self.isClosing, self.hasRoom {
             do throws(HTTPError) {
                 guard let request = try self.parser.next() else {
-                    if self.parser.takeContinue() { self.tcp.append(ResponseWriter.appendContinue) }
-                    return self.tcp.awaitRequest()
+                    if self.parser.takePending100Continue() { self.tcp.appendOutput(ResponseWriter.append100Continue) }
+                    return self.tcp.resumeReadingOrClose()
                 }
                 self.request = request
-                self.route(request)
+                self.routeRequest(request)
             } catch {
-                self.tcp.append { self.server.writer.append(error, to: &$0) }
+                self.tcp.appendOutput { self.server.writer.appendErrorResponse(error, to: &$0) }
                 self.isClosing = true
                 self.tcp.closeGracefully()
             }
@@ -71,23 +71,23 @@ final class CacheHTTPConnection: CacheProtocolHandler {
         return self.tcp.pendingBytes <= CacheHostLimits.backlogBytesMax
     }
 
-    private func route(_ request: HTTPRequest) {
+    private func routeRequest(_ request: HTTPRequest) {
         if self.server.configuration.isClosedInside, request.mayBeFromBrowser(self.parser.bytes) {
             let rejection: JSONValue = ["error": "browser requests are not allowed"]
             return self.respond(status: 403, contentType: .json, body: rejection.serialized())
         }
         if self.parser.bytes[request.path].starts(with: "/_atoll/".utf8) {
-            return DaxControlHandler(self.server).serve(request, self.parser.bytes) {
+            return DaxControlHandler(self.server).handleRequest(request, bytes: self.parser.bytes) {
                 self.respond(status: $0, contentType: .json, body: $1)
             }
         }
-        let kind = OperationRegistry.operation(target: self.parser.bytes[request.operation])
-        guard request.method == .post, let kind, Self.cached.contains(kind.name) else {
+        let kind = OperationRegistry.findOperation(target: self.parser.bytes[request.operation])
+        guard request.method == .post, let kind, Self.cachedOperations.contains(kind.name) else {
             return self.forwardToDatabase(request, isDeletion: kind?.name == "DeleteTable")
         }
         let operation: Operation
         do throws(ServiceError) {
-            guard let (bytes, body) = self.body(of: request) else { return self.forwardToDatabase(request) }
+            guard let (bytes, body) = self.decompressedBody(of: request) else { return self.forwardToDatabase(request) }
             let endpoint = ServiceEndpoint(region: self.server.configuration.region)
             operation = try OperationDecoder.decode(
                 kind,
@@ -99,15 +99,15 @@ final class CacheHTTPConnection: CacheProtocolHandler {
         } catch {
             return self.respond(with: CacheReply(.failure(error)))
         }
-        self.server.schemas.fetch(CacheRequest.tablesWithPuts(of: operation) ?? []) { schemas in
+        self.server.schemas.fetchSchemas(CacheRequest.tablesWithPuts(of: operation) ?? []) { schemas in
             switch schemas {
             // The database may find something else wrong first.
             case .failure(let error) where error.kind == .resourceNotFound: self.forwardToDatabase(request)
             case .failure(let error): self.respond(with: CacheReply(.failure(error)))
             case .success(let schemas):
-                self.server.serve(
+                self.server.serveOperation(
                     operation,
-                    schemas,
+                    schemas: schemas,
                     isForwarded: request.isControl,
                     done: self.respond
                 )
@@ -116,7 +116,7 @@ final class CacheHTTPConnection: CacheProtocolHandler {
     }
 
     /// Returns the decompressed body, or nil if it cannot be decompressed.
-    private func body(of request: HTTPRequest) -> ([UInt8], Range<Int>)? {
+    private func decompressedBody(of request: HTTPRequest) -> ([UInt8], Range<Int>)? {
         let bytes = self.parser.bytes
         guard !request.contentEncoding.isEmpty else { return (bytes, request.body) }
         let body = try? Inflater.decodeRequestBody(
@@ -131,16 +131,16 @@ final class CacheHTTPConnection: CacheProtocolHandler {
         // A HEAD response has a length but no body, and the pool would wait for that body.
         guard request.method != .head else { return self.respond(status: 405, contentType: .none, body: []) }
         var relayed: [UInt8] = []
-        self.parser.appendRelayed(request, to: &relayed)
+        self.parser.appendProxiedRequest(request, to: &relayed)
         self.server.database.send(relayed) { outcome in
             switch outcome {
             case .unsent: self.respond(with: CacheReply(.failure(.cacheUnreachable)))
             case .lost: self.respond(with: CacheReply(.failure(.internalServer)))
             case .responded(let response):
                 if isDeletion, response.status == 200 { self.invalidateTable(of: request) }
-                self.tcp.append {
+                self.tcp.appendOutput {
                     response.parser
-                        .appendRelayed(response.message, keepsAlive: request.keepsAlive, to: &$0)
+                        .appendProxiedResponse(response.message, keepsAlive: request.keepsAlive, to: &$0)
                 }
                 self.finishRequest()
             }
@@ -149,18 +149,18 @@ final class CacheHTTPConnection: CacheProtocolHandler {
 
     /// Flushes a deleted table, so that a test that recreates it is not served the old items.
     private func invalidateTable(of request: HTTPRequest) {
-        guard let (bytes, body) = self.body(of: request),
+        guard let (bytes, body) = self.decompressedBody(of: request),
             let name = (try? JSONValue(parsing: bytes, in: body))?["TableName"]?.string,
             let table = name.split(separator: "/").last.map(String.init)
         else { return }
         self.server.schemas.invalidate(table)
-        self.server.step(.flush(table))
+        self.server.handleEvent(.flush(table))
     }
 
     private func respond(with reply: CacheReply) {
-        var lines = CacheHeaders.lines(of: reply.source)
+        var lines = CacheHTTPCodec.encodeStatusHeaders(for: reply.source)
         if self.request?.requestsVersions == true {
-            lines += reply.verbatim?.versionLines ?? VersionHeaders.lines(of: reply.version)
+            lines += reply.verbatim?.versionLines ?? VersionHeaders.encodeHeaders(for: reply.version)
         }
         // The database saw only names, so its response is encoded again if the client used ARNs.
         if let verbatim = reply.verbatim, self.arns.isEmpty || verbatim.status != 200 {
@@ -168,7 +168,7 @@ final class CacheHTTPConnection: CacheProtocolHandler {
         }
         switch reply.outcome {
         case .success(let response):
-            let body = ResponseEncoder.encode(self.arns.restored(in: response))
+            let body = ResponseEncoder.encode(self.arns.restoringARNs(in: response))
             self.respond(status: 200, contentType: .amazonJSON, body: body, headers: lines)
         case .failure(let error):
             self.respond(status: error.kind.status, contentType: .amazonJSON, body: ResponseEncoder.encode(error), headers: lines)
@@ -183,7 +183,7 @@ final class CacheHTTPConnection: CacheProtocolHandler {
             keepsAlive: self.request!.keepsAlive
         )
         head.isHead = self.request!.method == .head
-        self.tcp.append { self.server.writer.append(head, body: body, fields: lines, to: &$0) }
+        self.tcp.appendOutput { self.server.writer.appendResponse(head, body: body, fields: lines, to: &$0) }
         self.finishRequest()
     }
 

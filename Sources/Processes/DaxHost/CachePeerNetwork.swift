@@ -23,7 +23,7 @@ final class CachePeerNetwork {
     init(_ loop: EventLoop) { self.loop = loop }
 
     func reconfigure(_ configuration: CacheConfiguration) {
-        self.ownIndex = configuration.own.index
+        self.ownIndex = configuration.ownNode.index
         for (index, peer) in self.peers
         where configuration.node(at: index)?.port != peer.upstream.port {
             self.peers[index] = nil
@@ -36,15 +36,15 @@ final class CachePeerNetwork {
         }
     }
 
-    func upstream(at index: Int) -> UpstreamHTTPPool? { self.peers[index]?.upstream }
+    func httpPool(forPeer index: Int) -> UpstreamHTTPPool? { self.peers[index]?.upstream }
 
     /// Sends a message, or drops it if there is no stream; the peer detects the gap in sequence
     /// numbers.
     func send(_ message: CacheMessage, to index: Int) {
-        self.peers[index]?.stream?.append { out in
+        self.peers[index]?.stream?.appendOutput { out in
             let bytes = message.encoded
             var head = ByteWriter()
-            head.u32(UInt32(bytes.count))
+            head.writeU32(UInt32(bytes.count))
             out += head.bytes
             out += bytes
         }
@@ -77,7 +77,7 @@ final class PeerConnection: CacheProtocolHandler {
 
     init(_ server: CacheServer, _ tcp: TCPConnection) { (self.server, self.tcp) = (server, tcp) }
 
-    var heldBytes: Int { self.bytes.count }
+    var bufferedBytes: Int { self.bytes.count }
 
     func handleRead(_ bytes: UnsafeRawBufferPointer) {
         self.bytes.append(contentsOf: bytes)
@@ -87,7 +87,7 @@ final class PeerConnection: CacheProtocolHandler {
             guard self.bytes[1] < CacheLimits.nodesMax else { return self.tcp.abort() }
             (self.sender, start) = (Int(self.bytes[1]), 2)
         }
-        while let sender = self.sender, let length = self.length(at: start) {
+        while let sender = self.sender, let length = self.frameLength(at: start) {
             guard length <= CacheHostLimits.frameBytesMax else { return self.tcp.abort() }
             let frame = start + 4..<start + 4 + length
             guard frame.upperBound <= self.bytes.count else { break }
@@ -96,19 +96,19 @@ final class PeerConnection: CacheProtocolHandler {
             }
             start = frame.upperBound
             if case .flush(let table?) = message.change { self.server.schemas.invalidate(table) }
-            self.server.step(.message(message, from: sender))
+            self.server.handleEvent(.message(message, from: sender))
         }
         self.bytes.removeFirst(start)
     }
 
-    private func length(at start: Int) -> Int? {
+    private func frameLength(at start: Int) -> Int? {
         var reader = ByteReader(self.bytes, in: start..<self.bytes.count)
-        return (try? reader.u32()).map { Int($0) }
+        return (try? reader.readU32()).map { Int($0) }
     }
 
     func handleDrain() {}
 
     func handleClose() {
-        if let sender = self.sender { self.server.step(.disconnected(sender)) }
+        if let sender = self.sender { self.server.handleEvent(.disconnected(sender)) }
     }
 }

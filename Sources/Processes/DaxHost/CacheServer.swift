@@ -36,7 +36,7 @@ final class CacheServer {
     private(set) var configuration: CacheConfiguration
     @exclusivity(unchecked) private(set) var node: CacheNode
     let database: UpstreamHTTPPool
-    let lists: AttributeListFile
+    let attributeListFile: AttributeListFile
     private(set) lazy var schemas = DaxSchemaCache(self)
     private(set) lazy var clients = CacheConnectionTable(self)
     private lazy var peers = CachePeerNetwork(self.loop)
@@ -44,7 +44,7 @@ final class CacheServer {
 
     @exclusivity(unchecked) private var effects: [CacheEffect] = []
     @exclusivity(unchecked) private var isPerforming = false
-    @exclusivity(unchecked) private var waiting: [UInt64: (CacheReply) -> Void] = [:]
+    @exclusivity(unchecked) private var pendingReplies: [UInt64: (CacheReply) -> Void] = [:]
     @exclusivity(unchecked) private var nextRequest: UInt64 = 0
 
     init(_ configuration: CacheConfiguration, file: String, on loop: EventLoop) {
@@ -53,13 +53,13 @@ final class CacheServer {
         self.configuration = configuration
         self.startedAt = Instant(nanoseconds: loop.now)
         self.node = CacheNode(
-            position: configuration.own.index,
+            position: configuration.ownNode.index,
             members: configuration.nodes.map(\.index),
             settings: configuration.settings,
             now: self.startedAt
         )
         self.database = UpstreamHTTPPool(port: configuration.databasePort, loop)
-        self.lists = AttributeListFile(path: configuration.lists)
+        self.attributeListFile = AttributeListFile(path: configuration.attributeListsPath)
         self.writer = ResponseWriter(seed: loop.now)
     }
 
@@ -73,40 +73,40 @@ final class CacheServer {
     }
 
     func start() throws(LoopError) {
-        _ = try self.loop.listen(port: self.configuration.own.port) { self.clients.accept($0) }
+        _ = try self.loop.listen(port: self.configuration.ownNode.port) { self.clients.accept($0) }
         // The kernel spreads connections among the live nodes, as DNS does on AWS.
         _ = try self.loop.listen(port: self.configuration.port, isShared: true) {
             self.clients.accept($0)
         }
         self.peers.reconfigure(self.configuration)
-        self.loop.timer(afterNanoseconds: 0, everyNanoseconds: CacheLimits.tick) { self.tick() }
+        self.loop.startTimer(afterNanoseconds: 0, everyNanoseconds: CacheLimits.tick) { self.tick() }
     }
 
     /// Reloads the members, TTLs and size limit from the configuration file.
-    func reload() throws(CacheHostError) {
+    func reloadConfiguration() throws(CacheHostError) {
         self.configuration = try CacheConfiguration(
             path: self.file,
-            index: self.configuration.own.index
+            index: self.configuration.ownNode.index
         )
         self.peers.reconfigure(self.configuration)
-        self.step(.settings(self.configuration.settings))
-        self.step(.members(self.configuration.nodes.map(\.index)))
+        self.handleEvent(.settings(self.configuration.settings))
+        self.handleEvent(.members(self.configuration.nodes.map(\.index)))
     }
 
     /// Serves an operation and calls `done` once; for a hit, usually before returning.
-    func serve(
+    func serveOperation(
         _ operation: Operation,
-        _ schemas: [String: KeySchema],
+        schemas: [String: KeySchema],
         isForwarded: Bool = false,
         done: @escaping (CacheReply) -> Void
     ) {
         let id = self.nextRequest
         self.nextRequest += 1
-        self.waiting[id] = done
-        self.step(.request(id, CacheRequest(operation, schemas: schemas, isForwarded: isForwarded)))
+        self.pendingReplies[id] = done
+        self.handleEvent(.request(id, CacheRequest(operation, schemas: schemas, isForwarded: isForwarded)))
     }
 
-    func step(_ event: CacheEvent) {
+    func handleEvent(_ event: CacheEvent) {
         self.node.step(event, now: self.now, into: &self.effects)
         // A response can start its client's next request, whose effects must not overtake the
         // queued ones.
@@ -116,38 +116,38 @@ final class CacheServer {
         while next < self.effects.count {
             let effect = self.effects[next]
             next += 1
-            self.perform(effect)
+            self.performEffect(effect)
         }
         self.effects.removeAll(keepingCapacity: self.effects.count < 1_024)
         self.isPerforming = false
     }
 
-    private func perform(_ effect: CacheEffect) {
+    private func performEffect(_ effect: CacheEffect) {
         switch effect {
-        case .respond(let id, let reply): self.waiting.removeValue(forKey: id)!(reply)
+        case .respond(let id, let reply): self.pendingReplies.removeValue(forKey: id)!(reply)
         case .send(let message, let index): self.peers.send(message, to: index)
         case .sendRequest(let id, let operation, let index):
-            let upstream = index.map { self.peers.upstream(at: $0) } ?? self.database
-            guard let upstream else { return self.step(.undelivered(id)) }
-            upstream.send(CacheHeaders.request(operation, isForwarded: index != nil)) { outcome in
+            let upstream = index.map { self.peers.httpPool(forPeer: $0) } ?? self.database
+            guard let upstream else { return self.handleEvent(.undelivered(id)) }
+            upstream.send(CacheHTTPCodec.encodeRequest(operation, isForwarded: index != nil)) { outcome in
                 switch outcome {
                 case .responded(let response):
-                    let reply = CacheHeaders.reply(response.message, response.bytes, to: operation)
-                    self.step(.response(id, reply))
-                case .unsent: self.step(.undelivered(id))
-                case .lost where operation.isRead: self.step(.undelivered(id))
-                case .lost: self.step(.response(id, CacheReply(.failure(.internalServer))))
+                    let reply = CacheHTTPCodec.decodeReply(response.message, bytes: response.bytes, to: operation)
+                    self.handleEvent(.response(id, reply))
+                case .unsent: self.handleEvent(.undelivered(id))
+                case .lost where operation.isRead: self.handleEvent(.undelivered(id))
+                case .lost: self.handleEvent(.response(id, CacheReply(.failure(.internalServer))))
                 }
             }
         }
     }
 
     private func tick() {
-        self.writer.setTime(WallTime(nanoseconds: readClock(CLOCK_REALTIME)))
+        self.writer.updateDateHeader(WallTime(nanoseconds: readClock(CLOCK_REALTIME)))
         self.peers.tick()
         self.database.failOverdueRequests()
         self.clients.enforceMemoryLimits()
         self.schemas.prefetch(self.node.store.tables.keys)
-        self.step(.tick)
+        self.handleEvent(.tick)
     }
 }

@@ -18,7 +18,7 @@ struct DaxControlHandler {
 
     init(_ server: CacheServer) { self.server = server }
 
-    func serve(_ request: HTTPRequest, _ bytes: [UInt8], respond: @escaping (Int, [UInt8]) -> Void)
+    func handleRequest(_ request: HTTPRequest, bytes: [UInt8], respond: @escaping (Int, [UInt8]) -> Void)
     {
         var routes = RouteDispatcher(
             request.method,
@@ -31,28 +31,28 @@ struct DaxControlHandler {
             let text = "browser requests are rejected; a POST needs the header x-atoll-control: 1"
             return routes.reject(APIError(403, text))
         }
-        routes.serve(DaxNodeAPI.status, self.status)
-        routes.serve(DaxNodeAPI.entries, self.entries)
+        routes.serve(DaxNodeAPI.status, self.makeNodeStatus)
+        routes.serve(DaxNodeAPI.entries, self.listCacheEntries)
         routes.serve(DaxNodeAPI.flush) {
-            self.server.step(.flush($0.table))
+            self.server.handleEvent(.flush($0.table))
             return NoParameters()
         }
-        routes.serve(DaxNodeAPI.reload, self.reload)
-        routes.finish()
+        routes.serve(DaxNodeAPI.reload, self.reloadConfiguration)
+        routes.rejectIfUnmatched()
     }
 
-    private func reload(_: NoParameters) throws(APIError) -> NoParameters {
-        do throws(CacheHostError) { try self.server.reload() } catch {
+    private func reloadConfiguration(_: NoParameters) throws(APIError) -> NoParameters {
+        do throws(CacheHostError) { try self.server.reloadConfiguration() } catch {
             throw APIError(400, error.message)
         }
         return NoParameters()
     }
 
-    private func status(_: NoParameters) -> DaxNodeAPI.Status {
+    private func makeNodeStatus(_: NoParameters) -> DaxNodeAPI.Status {
         let (node, now) = (self.server.node, self.server.now)
-        let (store, metrics, own) = (node.store, node.metrics, self.server.configuration.own)
+        let (store, metrics, own) = (node.store, node.metrics, self.server.configuration.ownNode)
         var ages = [UInt64](repeating: 0, count: metrics.hitAges.count)
-        for held in store.recent(Self.sampleMax, now: now) {
+        for held in store.mostRecentEntries(limit: Self.sampleMax, now: now) {
             ages[DaxNodeMetrics.bucket(ofAge: now.since(held.entry.createdAt))] += 1
         }
         return .init {
@@ -62,7 +62,7 @@ struct DaxControlHandler {
             $0.region = self.server.configuration.region
             ($0.term, $0.primary) = (node.term, node.primary)
             $0.uptimeNs = now.since(self.server.startedAt)
-            $0.keysMissing = store.tables.keys.count(where: self.server.schemas.isMissing)
+            $0.keysMissing = store.tables.keys.count(where: self.server.schemas.lacksSchema)
             $0.connections = self.server.clients.count
             ($0.items, $0.negative, $0.pages) = (store.items, store.negative, store.pages)
             ($0.bytes, $0.bytesMax) = (store.bytes, store.settings.bytesMax)
@@ -72,11 +72,11 @@ struct DaxControlHandler {
             ($0.emptied, $0.forwarded) = (UInt64(metrics.emptied), UInt64(metrics.forwarded))
             ($0.ages.boundsNs, $0.ages.entries) = (DaxNodeMetrics.ageBounds, ages)
             $0.ages.hits = metrics.hitAges.map { UInt64($0) }
-            $0.tables = metrics.tables.map(Self.message)
+            $0.tables = metrics.tables.map(Self.makeTableStatus)
         }
     }
 
-    private static func message(_ table: DaxNodeMetrics.Table) -> DaxNodeAPI.Status.Table {
+    private static func makeTableStatus(_ table: DaxNodeMetrics.TableCounters) -> DaxNodeAPI.Status.Table {
         .init {
             ($0.name, $0.savedHalfUnits) = (table.name, UInt64(table.savedHalfUnits))
             ($0.itemHits, $0.itemMisses) = (UInt64(table.itemHits), UInt64(table.itemMisses))
@@ -85,13 +85,13 @@ struct DaxControlHandler {
         }
     }
 
-    private func entries(_ request: DaxNodeAPI.EntriesRequest) -> DaxNodeAPI.Entries {
+    private func listCacheEntries(_ request: DaxNodeAPI.EntriesRequest) -> DaxNodeAPI.Entries {
         let (store, now) = (self.server.node.store, self.server.now)
         let limit = min(max(request.limit ?? Self.entriesMax, 0), Self.entriesMax)
         let json = { (item: Item) in
             (try? JSONValue(parsing: ResponseEncoder.encode(item))) ?? .null
         }
-        let entries = store.recent(limit, withPages: false, now: now).map { held in
+        let entries = store.mostRecentEntries(limit: limit, withPages: false, now: now).map { held in
             let (entry, end) = (held.entry, store.expiry(of: held.key, createdAt: held.entry.createdAt))
             return DaxNodeAPI.Entry {
                 ($0.table, $0.key) = (held.key.table, json(held.key.attributes))

@@ -16,7 +16,7 @@ final class DaxSchemaCache {
     private var schemas: [String: (schema: KeySchema, askedAt: Instant)] = [:]
     private var waiting: [String: [(Result<KeySchema, ServiceError>) -> Void]] = [:]
 
-    private var preparedAt = Instant.zero
+    private var prefetchedAt = Instant.zero
 
     init(_ server: CacheServer) { self.server = server }
 
@@ -25,7 +25,7 @@ final class DaxSchemaCache {
         let now = self.server.now
         if now.since(askedAt) > CacheHostLimits.schemaLifetime {
             self.schemas[table]?.askedAt = now
-            self.describe(table) { _ in }
+            self.describeTable(table) { _ in }
         }
         return schema
     }
@@ -35,21 +35,21 @@ final class DaxSchemaCache {
     /// A DAX client needs the schema for every hit, and the database may be down by then.
     func prefetch(_ tables: some Sequence<String>) {
         let now = self.server.now
-        guard now.since(self.preparedAt) >= CacheHostLimits.schemaTimeout else { return }
-        self.preparedAt = now
-        for table in tables where self.isMissing(table) && self.waiting[table] == nil {
-            self.describe(table) { _ in }
+        guard now.since(self.prefetchedAt) >= CacheHostLimits.schemaTimeout else { return }
+        self.prefetchedAt = now
+        for table in tables where self.lacksSchema(table) && self.waiting[table] == nil {
+            self.describeTable(table) { _ in }
         }
     }
 
-    func isMissing(_ table: String) -> Bool { self.schemas[table] == nil }
+    func lacksSchema(_ table: String) -> Bool { self.schemas[table] == nil }
 
     func invalidate(_ table: String) { self.schemas[table] = nil }
 
     /// Looks up the tables' schemas.
     ///
     /// With `isFresh`, a cached schema is used only if the database does not respond promptly.
-    func fetch(
+    func fetchSchemas(
         _ tables: [String],
         isFresh: Bool = false,
         found: [String: KeySchema] = [:],
@@ -69,49 +69,49 @@ final class DaxSchemaCache {
                 case .failure(let error): done(.failure(error))
                 case .success(let schema):
                     found[table] = schema
-                    self.fetch(tables, isFresh: isFresh, found: found, done: done)
+                    self.fetchSchemas(tables, isFresh: isFresh, found: found, done: done)
                 }
             }
             if let known = self.schemas[table]?.schema {
-                self.server.loop.timer(afterNanoseconds: CacheHostLimits.schemaTimeout) {
+                self.server.loop.startTimer(afterNanoseconds: CacheHostLimits.schemaTimeout) {
                     resume(.success(known))
                 }
             }
-            return self.describe(table, done: resume)
+            return self.describeTable(table, done: resume)
         }
         done(.success(found))
     }
 
-    private func describe(
+    private func describeTable(
         _ table: String,
         done: @escaping (Result<KeySchema, ServiceError>) -> Void
     ) {
         self.waiting[table, default: []].append(done)
         guard self.waiting[table]?.count == 1 else { return }
         let body: JSONValue = ["TableName": .string(table)]
-        let request = CacheHeaders.request(named: "DescribeTable").bytes(body: body.serialized())
+        let request = CacheHTTPCodec.makeRequestBuilder(operation: "DescribeTable").serialize(body: body.serialized())
         self.server.database.send(request) { outcome in
             var result = Result<KeySchema, ServiceError>.failure(.cacheUnreachable)
             if case .responded(let response) = outcome {
                 result = Self.parseSchema(Array(response.body), status: response.status)
             }
-            self.store(result, of: table)
+            self.storeSchema(result, of: table)
             for done in self.waiting.removeValue(forKey: table) ?? [] { done(result) }
         }
     }
 
-    private func store(_ result: Result<KeySchema, ServiceError>, of table: String) {
+    private func storeSchema(_ result: Result<KeySchema, ServiceError>, of table: String) {
         if case .failure(let error) = result, error.kind != .resourceNotFound { return }
         let (former, schema) = (self.schemas[table]?.schema, try? result.get())
         if former == nil, self.schemas.count >= CacheHostLimits.schemasMax { self.schemas = [:] }
         self.schemas[table] = schema.map { ($0, self.server.now) }
         let isGone = schema == nil && self.server.node.store.tables[table] != nil
-        if isGone || former != nil && former != schema { self.server.step(.flush(table)) }
+        if isGone || former != nil && former != schema { self.server.handleEvent(.flush(table)) }
     }
 
     private static func parseSchema(_ body: [UInt8], status: Int) -> Result<KeySchema, ServiceError> {
         guard status == 200 else {
-            let error = UpstreamResponseReader.error(status: status, body: body)
+            let error = UpstreamResponseReader.parseError(status: status, body: body)
             return .failure(error.kind == .resourceNotFound ? .requestedResourceNotFound : error)
         }
         let keys = TableKeys((try? JSONValue(parsing: body))?["Table"])

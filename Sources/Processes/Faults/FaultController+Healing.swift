@@ -21,12 +21,12 @@ extension FaultController {
         )
     }
 
-    public func heal(id: String) async throws(APIError) -> HealReport {
+    public func healFault(id: String) async throws(APIError) -> HealReport {
         guard let fault = self.scheduler.fault(named: id) else { throw self.notActiveError(id) }
         let earlier = fault.ending
         // The first response has already reported any problem of a fault that has ended.
         let isRepeated = fault.healAttempt.isOpen
-        _ = await self.scheduler.heal([fault])
+        _ = await self.scheduler.healFaults([fault])
         var result = fault.healedStatus(now: self.cluster.loop.now)
         if isRepeated { (result.problem, result.measurements) = (nil, []) }
         if fault.end != nil { result.endedBefore = earlier }
@@ -39,13 +39,13 @@ extension FaultController {
     }
 
     public func healAll() async throws(APIError) -> HealReport {
-        let healed = await self.scheduler.heal()
+        let healed = await self.scheduler.healFaults()
         var started: [String] = []
         var left: [String] = []
         var tried: Set<Int> = []
         repeat {
             started += await self.restartExitedNodes(tried: &tried)
-            left = await self.remainingProblems(after: healed)
+            left = await self.verifyRecovery(after: healed)
             // The exit of a node may be noticed only when it is probed.
         } while !self.starter.exitedNodes(except: tried).isEmpty
         var report = HealReport { ($0.started, $0.left) = (started, left) }
@@ -65,11 +65,11 @@ extension FaultController {
         tried.formUnion(exited.map(\.index))
         let texts = exited.map { "\($0.name), which had exited: \($0.lastExit ?? "?")" }
         do throws(FaultError) {
-            try await self.starter.restart(exited.map(\.index))
+            try await self.starter.restartNodes(exited.map(\.index))
             for text in texts { self.cluster.logEvent("restarted \(text)", .node) }
             return texts
         } catch {
-            // `remainingProblems` names the nodes that still do not run.
+            // `verifyRecovery` names the nodes that still do not run.
             if !self.cluster.isStopping {
                 self.cluster.logEvent(
                     self.cluster.style.red("cannot restart the nodes that exited: ") + error.message
@@ -80,14 +80,14 @@ extension FaultController {
     }
 
     /// Describes everything that still differs from the topology.
-    private func remainingProblems(after healed: [ActiveFault]) async -> [String] {
-        if let blockers = self.verificationBlockers(after: healed) { return blockers }
-        let left = await self.findRemainingProblems()
-        return self.verificationBlockers(after: healed) ?? left
+    private func verifyRecovery(after healed: [ActiveFault]) async -> [String] {
+        if let blockers = self.reasonsToSkipVerifying(after: healed) { return blockers }
+        let left = await self.findUnhealedProblems()
+        return self.reasonsToSkipVerifying(after: healed) ?? left
     }
 
     /// The reasons why a comparison with the topology would mean nothing, if there are any.
-    private func verificationBlockers(after healed: [ActiveFault]) -> [String]? {
+    private func reasonsToSkipVerifying(after healed: [ActiveFault]) -> [String]? {
         guard !self.cluster.isStopping else { return ["the cluster is stopping"] }
         let blockers = self.scheduler.faults.map { fault in
             healed.contains { $0 === fault }
@@ -97,7 +97,7 @@ extension FaultController {
         return blockers.isEmpty ? nil : blockers
     }
 
-    private func findRemainingProblems() async -> [String] {
+    private func findUnhealedProblems() async -> [String] {
         var left: [String] = []
         for node in self.processes.members {
             if let problem = node.agent?.contactError, let hosts = self.processes.hosts {
@@ -115,17 +115,17 @@ extension FaultController {
                 left.append("\(node.name) is stopped; to resume it: kill -CONT \(pid)")
             }
         }
-        let statuses = await self.processes.poll(NodeAPI.status)
+        let statuses = await self.processes.pollNodes(NodeAPI.status)
         for (node, status) in zip(self.processes.nodes, statuses) {
             if let stall = status?.diskError {
                 left.append("\(node.name) cannot write: \(stall)")
             }
         }
-        left += await self.telemetry.replicas.remainingProblems(self.cluster.resetCommands)
-        left += await self.processes.dax.remainingProblems()
+        left += await self.telemetry.replicas.findUnhealthyReplicas(resetCommands: self.cluster.regionResetCommandLine)
+        left += await self.processes.dax.findUnhealedProblems()
         let alive = self.processes.nodes.indices.filter { self.processes.nodes[$0].shouldRespond }
-        let clocks = await self.probes.clocks(of: alive)
-        let paused = await self.probes.statuses(of: alive).map { $0?.pausedReplication }
+        let clocks = await self.probes.readClocks(of: alive)
+        let paused = await self.probes.fetchNodeStatuses(of: alive).map { $0?.pausedReplication }
         for (index, node) in alive.enumerated()
         where self.cluster.membershipRecord.nodes[node].stays || clocks[index] != nil && paused[index] != nil
         {
@@ -140,7 +140,7 @@ extension FaultController {
             if !halted.isEmpty { left.append("\(name) still has replication paused") }
         }
         guard await self.processes.gateway.waitUntilServing(withinMilliseconds: 3_000) else {
-            let how = self.processes.gateway.lastExit.map { ": \($0.how)" } ?? ""
+            let how = self.processes.gateway.lastExit.map { ": \($0.cause)" } ?? ""
             return left + [
                 "the gateway is unavailable\(how); log: \(self.cluster.directory.gatewayLog)"
             ]
@@ -152,15 +152,15 @@ extension FaultController {
                 "the endpoint of \(self.cluster.topology.regions[region].name) does not respond"
             )
         }
-        return left + (await self.wrongLinks(among: alive))
+        return left + (await self.findMismatchedLinks(among: alive))
     }
 
     /// Describes the links of a sample that do not match the plan.
-    private func wrongLinks(among nodes: [Int]) async -> [String] {
+    private func findMismatchedLinks(among nodes: [Int]) async -> [String] {
         let links = nodes.flatMap { source in
             nodes.filter { $0 != source }.map { DirectedLink(from: source, to: $0) }
         }
-        return await self.probes.verify(self.probes.sample(of: links)).filter { !$0.ok }.map {
+        return await self.probes.verifyLinks(self.probes.sampleLinks(from: links)).filter { !$0.ok }.map {
             "\($0.what): \($0.after), expected \($0.expected)" + Self.busyNote
         }
     }
@@ -171,6 +171,6 @@ extension FaultController {
         let processors = sysconf(Int32(_SC_NPROCESSORS_ONLN))
         guard getloadavg(&load, 1) == 1, Int(load) > 2 * processors else { return "" }
         return
-            "; the machine is busy: load \(Int(load)) on \(DisplayFormat.count(processors, "processor"))"
+            "; the machine is busy: load \(Int(load)) on \(DisplayFormat.pluralize(processors, "processor"))"
     }
 }

@@ -8,24 +8,24 @@ import Telemetry
 import Topology
 
 /// Executes the fault scheduler's plan on the cluster's processes.
-extension FaultController: FaultHost {
+extension FaultController: FaultExecutor {
     var processIDs: [Int32?] { self.processes.nodes.map(\.pid) }
 
     public var isStopping: Bool { self.cluster.isStopping }
-    public var targets: FaultTargets {
-        FaultTargets(self.cluster.topology, dax: self.processes.dax.clusters.map(\.plan))
+    public var targets: FaultTargetResolver {
+        FaultTargetResolver(self.cluster.topology, dax: self.processes.dax.clusters.map(\.plan))
     }
 
-    func node(for leader: FaultSpec.Leader) async throws(FaultError) -> Int {
-        try await LeaderLookup(leader: leader, processes: self.processes).node()
+    func findLeaderNode(for leader: FaultSpec.Leader) async throws(FaultError) -> Int {
+        try await LeaderLookup(leader: leader, processes: self.processes).findLeaderNode()
     }
 
-    public func prepare(_ fault: Fault) async throws(FaultError) -> FaultPreparation {
-        try await FaultPreconditions(fault: fault, telemetry: self.telemetry).prepare()
+    public func prepareInjection(of fault: Fault) async throws(FaultError) -> PreFaultState {
+        try await FaultPreconditions(fault: fault, telemetry: self.telemetry).prepareInjection()
     }
 
-    public func check(_ fault: Fault) throws(FaultError) {
-        try FaultPreconditions(fault: fault, telemetry: self.telemetry).check()
+    public func checkPreconditions(of fault: Fault) throws(FaultError) {
+        try FaultPreconditions(fault: fault, telemetry: self.telemetry).checkCanStart()
     }
 
     public func updateTimeline(_ occurrence: FaultOccurrence, of fault: ActiveFault) {
@@ -34,31 +34,31 @@ extension FaultController: FaultHost {
 
     func collectCounters(before fault: Fault) async {
         guard fault.stopsProcesses else { return }
-        await self.telemetry.changes.poll()
-        await self.processes.dax.poll(self.processes.dax.clusters)
+        await self.telemetry.replication.poll()
+        await self.processes.dax.pollNodes(of: self.processes.dax.clusters)
         if !fault.hasDuration { await self.telemetry.usage.collect() }
     }
 
-    public func probes(of fault: Fault, _ change: PlanChange) -> [Probe] {
-        self.probes.probes(of: fault, change, self.settings)
+    public func makeProbes(for fault: Fault, change: FaultPlanChange) -> [FaultEffectProbe] {
+        self.probes.makeProbes(for: fault, change: change, settings: self.settings)
     }
 
     public func signalProcesses(_ scope: FaultScope) {
         for index in scope.killed.union(scope.stopped) {
-            let (node, effect) = (self.processes.nodes[index], self.plan.process(of: index))
-            if effect == .killed { node.sendKill() } else { node.setStopped(effect == .stopped) }
+            let (node, effect) = (self.processes.nodes[index], self.plan.processEffect(of: index))
+            if effect == .killed { node.sendKill() } else { node.setFrozen(effect == .stopped) }
             if scope.killed.contains(index) { node.isDueToStart = effect != .killed }
         }
         for index in scope.wiped { self.processes.nodes[index].isBeingWiped = true }
         guard !scope.dax.isEmpty else { return }
         for node in self.processes.dax.nodes
-        where scope.dax.contains(where: { $0.covers(node.node) }) {
+        where scope.dax.contains(where: { $0.affects(node.node) }) {
             node.cancelBackoff()
         }
         self.processes.dax.reconcile()
     }
 
-    func sendPlan(_ scope: FaultScope) async -> [String] {
+    func sendFaultPlan(_ scope: FaultScope) async -> [String] {
         let nodes = self.processes.nodes.filter {
             scope.nodes.contains($0.index) || scope.regions.contains(Int($0.node.region.rank))
         }
@@ -66,7 +66,7 @@ extension FaultController: FaultHost {
         let listening = Set(nodes.filter(\.isListening).map(\.index))
         let starting = Set(nodes.map(\.index)).subtracting(listening)
         if !starting.isEmpty {
-            MainLoop.start { await self.settings.sendChanges(toNodes: starting) }
+            MainLoop.startTask { await self.settings.sendChanges(toNodes: starting) }
         }
         let signaled = scope.killed.union(scope.stopped).sorted().filter {
             !self.processes.nodes[$0].isDueToStart
@@ -80,42 +80,42 @@ extension FaultController: FaultHost {
         return problems + (await self.processes.hosts?.sendCommand(to: signaled) ?? [])
     }
 
-    func finishKills(_ scope: FaultScope) async throws(FaultError) {
+    func awaitExitsAndWipeDisks(_ scope: FaultScope) async throws(FaultError) {
         defer { for index in scope.wiped { self.processes.nodes[index].isBeingWiped = false } }
         for index in scope.killed { await self.processes.nodes[index].awaitPendingExit() }
         if !scope.dax.isEmpty { await self.processes.dax.waitForExits() }
-        if !scope.killed.isEmpty { self.processes.saveState() }
-        if !scope.wiped.isEmpty { try await self.erase(scope.wiped) }
+        if !scope.killed.isEmpty { self.processes.saveStateOrWarn() }
+        if !scope.wiped.isEmpty { try await self.eraseDisks(of: scope.wiped) }
     }
 
     /// Erases the disks of nodes that do not run.
-    private func erase(_ nodes: [Int]) async throws(FaultError) {
-        try await self.processes.hosts?.erase(nodes)
+    private func eraseDisks(of nodes: [Int]) async throws(FaultError) {
+        try await self.processes.hosts?.eraseNodeData(nodes)
         let directory = self.cluster.directory
         do throws(FileError) {
             for node in nodes.map({ self.processes.nodes[$0] }) where self.processes.hosts == nil {
-                node.markErased()
-                try directory.discard(directory.dataDirectory(node.name))
+                node.markDiskErased()
+                try directory.removeAtomically(directory.dataDirectory(node.name))
             }
         } catch {
             throw FaultError(error.description)
         }
-        MainLoop.start { await self.telemetry.monitorRebuilds(of: nodes) }
+        MainLoop.startTask { await self.telemetry.monitorRebuilds(of: nodes) }
     }
 
     func recoverNodes(_ scope: FaultScope, untilReady: Bool) async throws(FaultError) {
-        let resumed = scope.stopped.sorted().filter { self.plan.process(of: $0) == nil }
+        let resumed = scope.stopped.sorted().filter { self.plan.processEffect(of: $0) == nil }
         let starting = resumed.filter { self.processes.nodes[$0].condition == .starting }
         // The plan may have changed while they were frozen.
         await self.settings.sendChanges(toNodes: Set(resumed))
         try await self.starter.awaitStart(of: starting)
         try await self.starter.startWithRetries(scope.killed.sorted(), untilReady: untilReady)
         for region in scope.endpoints where scope.hasProcesses {
-            await self.starter.waitUntilReached(region)
+            await self.starter.waitUntilGatewayReaches(region)
         }
     }
 
-    public func record(_ event: FaultEvent, of active: ActiveFault) async {
+    public func recordEvent(_ event: FaultEvent, of active: ActiveFault) async {
         let title = active.fault.title
         switch event {
         case .started(let occurrence):
@@ -147,19 +147,19 @@ extension FaultController: FaultHost {
                 self.endedRules = self.endedRules.suffix(Self.endedRulesMax - 1) + [active]
             }
             guard active.isListed, active.end != .restarted else { return }
-            let text = "healed \(active.name): \(title) (\(Self.activity(of: active)))"
+            let text = "healed \(active.name): \(title) (\(Self.describeActiveTime(of: active)))"
             self.cluster.logEvent(text, .heal, of: active.name)
         }
     }
 
     /// Describes how long, or how often, a fault was active.
-    private static func activity(of active: ActiveFault) -> String {
+    private static func describeActiveTime(of active: ActiveFault) -> String {
         let last = active.occurrence
         guard active.schedule.repeats else {
             let length = (last.endedAt ?? last.startedAt) - last.startedAt
             return "active for \(DisplayFormat.duration(length))"
         }
         let skipped = active.skipped == 0 ? "" : "; \(active.skipped) skipped as too late"
-        return DisplayFormat.count(last.number - active.skipped, "occurrence") + skipped
+        return DisplayFormat.pluralize(last.number - active.skipped, "occurrence") + skipped
     }
 }

@@ -8,7 +8,7 @@ public import Telemetry
 /// Injects and heals faults: it connects the ``FaultScheduler`` to a cluster's processes.
 @MainLoop public final class FaultController {
     public let telemetry: Telemetry
-    public let settings: SettingsSender
+    public let settings: FaultSettingsSender
     public private(set) lazy var scheduler = FaultScheduler(
         FaultPlan(self.cluster.topology),
         host: self,
@@ -24,12 +24,12 @@ public import Telemetry
 
     public init(_ telemetry: Telemetry) {
         self.telemetry = telemetry
-        self.settings = SettingsSender(of: telemetry)
-        telemetry.processes.desiredState = self
-        self.settings.onRules = { [unowned self] in self.recordHits($0, after: $1, from: $2) }
+        self.settings = FaultSettingsSender(of: telemetry)
+        telemetry.processes.faultProvider = self
+        self.settings.onRules = { [unowned self] in self.recordRuleHits($0, after: $1, from: $2) }
     }
 
-    public var processes: Processes { self.telemetry.processes }
+    public var processes: ClusterProcessManager { self.telemetry.processes }
     public var cluster: ClusterContext { self.telemetry.cluster }
     public var probes: ClusterProbes { ClusterProbes(processes: self.processes) }
     public var starter: NodeStarter {
@@ -37,13 +37,13 @@ public import Telemetry
     }
 
     /// The active faults, the oldest first.
-    public var list: [FaultStatus] {
+    public var activeFaults: [FaultStatus] {
         let now = self.cluster.loop.now
         return self.scheduler.faults.map { $0.status(now: now) }
     }
 
-    /// Starts a fault, unless `isWanted` returns false by then, and returns when it is verified.
-    public func inject(_ request: FaultRequest, isWanted: @escaping @MainLoop () -> Bool)
+    /// Starts a fault, unless `isRequested` returns false by then, and returns when it is verified.
+    public func injectFault(_ request: FaultRequest, isWanted: @escaping @MainLoop () -> Bool)
         async throws(APIError) -> FaultStatus
     {
         do throws(FaultError) {
@@ -65,7 +65,7 @@ public import Telemetry
     }
 }
 
-extension FaultController: DesiredState {
+extension FaultController: FaultPlanProvider {
     public var plan: FaultPlan { self.scheduler.plan }
 
     public func nodeWillStart(_ node: NodeProcess) {

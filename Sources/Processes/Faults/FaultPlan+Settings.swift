@@ -6,7 +6,7 @@ import Topology
 /// Converts the plan to the requests that set it on a node.
 extension FaultPlan {
     func linkSettings(of node: Int, in topology: Topology) -> NodeAPI.LinksRequest {
-        let inbound = self.links.inbound(to: node).filter { !topology.nodes[$0.source].isGone }
+        let inbound = self.links.inboundLinks(to: node).filter { !topology.nodes[$0.source].isGone }
         var request = NodeAPI.LinksRequest()
         request.links = inbound.map { source, settings in
             NodeAPI.Link {
@@ -15,7 +15,7 @@ extension FaultPlan {
                 ($0.lossPpm, $0.bandwidth) = (UInt64(settings.lossPerMillion), settings.bandwidth)
             }
         }
-        request.outboundCut = self.links.outboundCuts(of: node).map { topology.nodes[$0].name }
+        request.outboundCut = self.links.blockedDestinations(from: node).map { topology.nodes[$0].name }
         return request
     }
 
@@ -25,7 +25,7 @@ extension FaultPlan {
     }
 
     func diskSettings(of node: Int) -> NodeAPI.DiskRequest {
-        let disk = self.disk(of: node)
+        let disk = self.diskEffect(of: node)
         return .init {
             ($0.latencyUs, $0.failing, $0.full) = (
                 disk.latency / 1_000, disk.isFailing, disk.isFull
@@ -36,7 +36,7 @@ extension FaultPlan {
     func pauseSettings(of region: Int, in topology: Topology) -> NodeAPI.ReplicationRequest {
         let regions = topology.regions
         var request = NodeAPI.ReplicationRequest()
-        request.paused = self.pausedTargets(of: region).map { regions[$0].name }
+        request.paused = self.pausedDestinations(of: region).map { regions[$0].name }
         request.tables = self.pausedTables(of: region).map { table, target in
             .init { ($0.table, $0.to) = (table, regions[target].name) }
         }
@@ -47,7 +47,7 @@ extension FaultPlan {
             }
             request.keys = (request.keys ?? []) + [pause]
         }
-        for pause in self.localPauses(in: region) {
+        for pause in self.indexAndStreamPauses(in: region) {
             switch pause {
             case .index(let index, let table):
                 let pause = NodeAPI.ReplicationRequest.IndexPause {

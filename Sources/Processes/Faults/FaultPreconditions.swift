@@ -14,23 +14,23 @@ import UserText
 @MainLoop struct FaultPreconditions {
     let fault: Fault
     let telemetry: Telemetry
-    private var processes: Processes { self.telemetry.processes }
+    private var processes: ClusterProcessManager { self.telemetry.processes }
     private var probes: ClusterProbes { ClusterProbes(processes: self.processes) }
 
     /// Checks what must hold at the instant of the start.
-    func check() throws(FaultError) {
+    func checkCanStart() throws(FaultError) {
         let (fault, plan) = (self.fault, self.processes.plan)
-        if fault.denied != nil { try self.checkDenialIsSupported() }
+        if fault.denied != nil { try self.checkDenyFaultSupported() }
         if !fault.hasDuration { try self.checkRestartIsPossible() }
         try self.checkNodesSupportFault()
         if let rule = fault.rule { try self.checkRuleLimit(for: rule) }
         guard !fault.nodes.isEmpty else { return }
-        try self.processes.hosts?.checkAgents(of: fault.nodes)
+        try self.processes.hosts?.requireReachableAgents(of: fault.nodes)
         guard fault.hasDuration, fault.endpoint == nil else { return }
         // A killed node runs again after its heal, and can be frozen then.
         let hasTarget = fault.nodes.contains {
             self.processes.nodes[$0].runsOrWillStart
-                || fault.process == .stopped && plan.process(of: $0) == .killed
+                || fault.process == .stopped && plan.processEffect(of: $0) == .killed
         }
         guard hasTarget else {
             throw FaultError(
@@ -40,13 +40,13 @@ import UserText
         }
     }
 
-    private func checkDenialIsSupported() throws(FaultError) {
+    private func checkDenyFaultSupported() throws(FaultError) {
         let older = self.processes.members.map(\.name).filter {
-            self.processes.programs.program(of: $0).formats.newest < Formats.longTimeouts
+            self.processes.binaries.binary(forNode: $0).formats.newest < FormatVersions.longTimeouts
         }
         guard older.isEmpty else {
             throw FaultError(
-                "the binary on \(NameList.text(older, max: 4)) does not support deny-replication",
+                "the binary on \(NameList.format(older, max: 4)) does not support deny-replication",
                 hint: "Upgrade all nodes first: atoll cluster upgrade"
             )
         }
@@ -63,7 +63,7 @@ import UserText
                     || fault.diskNodes.contains($0.index))
         }
         guard older.isEmpty else {
-            let names = NameList.text(older.map(\.name), max: 4)
+            let names = NameList.format(older.map(\.name), max: 4)
             throw FaultError(
                 "the binary on \(names) does not support this fault",
                 hint: "Upgrade all nodes first: atoll cluster upgrade"
@@ -88,11 +88,11 @@ import UserText
     /// A restart ends the kills of its nodes, and no other fault.
     private func checkRestartIsPossible() throws(FaultError) {
         for node in self.fault.nodes {
-            let holds = self.processes.plan.faults(keeping: node, .stopped).map { "f\($0)" }
+            let holds = self.processes.plan.processFaults(on: node, effect: .stopped).map { "f\($0)" }
             guard let first = holds.first else { continue }
             // A dead node would be frozen as soon as it starts.
             let state =
-                self.processes.plan.process(of: node) == .stopped ? "is" : "would immediately be"
+                self.processes.plan.processEffect(of: node) == .stopped ? "is" : "would immediately be"
             throw FaultError(
                 "\(self.processes.nodes[node].name) \(state) frozen by "
                     + holds.joined(separator: ", "),
@@ -112,19 +112,19 @@ import UserText
     }
 
     /// Checks what needs a request to a node, and records the state that a wipe will destroy.
-    func prepare() async throws(FaultError) -> FaultPreparation {
+    func prepareInjection() async throws(FaultError) -> PreFaultState {
         let fault = self.fault
         let sources = fault.denied.map { [$0] } ?? Set(fault.paused.map(\.source))
-        try await self.check(tables: fault.tables, areGlobal: true, in: sources)
+        try await self.checkTablesExist(fault.tables, areGlobal: true, in: sources)
         // A request fault may wait for a table that a test has yet to create.
         if fault.spec.kind == .endpoint, let table = fault.rule?.selector.table {
-            try await self.check(tables: [table], areGlobal: false, in: fault.regions)
+            try await self.checkTablesExist([table], areGlobal: false, in: fault.regions)
         }
-        if let pause = fault.localPause { try await self.check(pause) }
-        var preparation = FaultPreparation()
+        if let pause = fault.localPause { try await self.checkPauseTargetExists(pause) }
+        var preparation = PreFaultState()
         guard fault.wipes else { return preparation }
         let listening = fault.nodes.filter { self.processes.nodes[$0].isListening }
-        for (node, status) in zip(listening, await self.probes.statuses(of: listening)) {
+        for (node, status) in zip(listening, await self.probes.fetchNodeStatuses(of: listening)) {
             preparation.incarnations[node] = status.map { Int($0.incarnation) }
         }
         preparation.losses = try await self.checkDataLoss()
@@ -132,15 +132,15 @@ import UserText
     }
 
     /// Rejects a table that no responding node knows, because a misspelled name has no effect.
-    private func check(tables names: [String], areGlobal: Bool, in regions: Set<Int>)
+    private func checkTablesExist(_ names: [String], areGlobal: Bool, in regions: Set<Int>)
         async throws(FaultError)
     {
         guard !names.isEmpty else { return }
-        let nodes = self.probes.listening(in: regions)
+        let nodes = self.probes.listeningNodes(in: regions)
         var (known, hasResponse) = (Set<String>(), false)
         // One node usually knows the tables, which saves polling the others.
         for group in [nodes.prefix(1), nodes.dropFirst()] where !known.isSuperset(of: names) {
-            for case let report? in await self.probes.statuses(of: Array(group)) {
+            for case let report? in await self.probes.fetchNodeStatuses(of: Array(group)) {
                 let tables = report.tables.filter { !areGlobal || $0.replicas.count > 1 }
                 known.formUnion(tables.map(\.name))
                 hasResponse = true
@@ -151,22 +151,22 @@ import UserText
         throw FaultError(
             "there is no \(areGlobal ? "global " : "")table \(Escape.terminal(unknown)) "
                 + "in \(scope)",
-            hint: Suggestion.nearest(to: unknown, among: known.sorted())
+            hint: SpellingSuggestion.nearest(to: unknown, among: known.sorted())
                 .map { "Did you mean \($0)?" } ?? "\"atoll status\" lists all tables."
         )
     }
 
     /// Rejects the pause of an index or a stream that no responding node knows.
-    private func check(_ pause: LocalPause) async throws(FaultError) {
+    private func checkPauseTargetExists(_ pause: IndexOrStreamPause) async throws(FaultError) {
         let request = NodeAPI.AccessRequest { $0.table = pause.table }
-        let requests = self.probes.listening(in: self.fault.regions).map {
-            NodeAPI.access.request(request, port: self.processes.nodes[$0].port)
+        let requests = self.probes.listeningNodes(in: self.fault.regions).map {
+            NodeAPI.access.makeRequest(request, port: self.processes.nodes[$0].port)
         }
         let tables = await self.processes.cluster.http.sendAll(requests)
-            .compactMap { NodeAPI.access.response($0)?.table }
+            .compactMap { NodeAPI.access.decodeResponse($0)?.table }
         guard let name = tables.first?.name else {
-            return try await self.check(
-                tables: [pause.table],
+            return try await self.checkTablesExist(
+                [pause.table],
                 areGlobal: false,
                 in: self.fault.regions
             )
@@ -179,7 +179,7 @@ import UserText
         case .index(let index?, _) where !indexes.contains(index):
             throw FaultError(
                 "\(name) has no index \(Escape.terminal(index))",
-                hint: "Its indexes: \(NameList.text(indexes, max: 8))."
+                hint: "Its indexes: \(NameList.format(indexes, max: 8))."
             )
         default: break
         }
@@ -187,9 +187,9 @@ import UserText
 
     /// Rejects a wipe that would lose data without `--force`, and describes what it loses with it.
     private func checkDataLoss() async throws(FaultError) -> [Measurement] {
-        let losses = await self.telemetry.replicas.losses(without: self.fault.nodes)
+        let losses = await self.telemetry.replicas.impactOfErasing(disksOf: self.fault.nodes)
         guard losses.isEmpty || self.fault.isForced else {
-            let names = NameList.text(
+            let names = NameList.format(
                 self.fault.nodes.map { self.processes.nodes[$0].name },
                 max: 8
             )
@@ -212,7 +212,7 @@ import UserText
                 losses.countText,
                 before: "a majority",
                 // `atoll status` names them all.
-                after: "no majority of in-sync replicas: \(losses.names(max: 1))",
+                after: "no majority of in-sync replicas: \(losses.formatGroupNames(max: 1))",
                 expected: Measurement.forcedLoss,
                 ok: true
             )

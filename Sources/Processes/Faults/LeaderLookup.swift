@@ -11,21 +11,21 @@ import UserText
 /// Finds the node that the target `leader` stands for.
 @MainLoop struct LeaderLookup {
     let leader: FaultSpec.Leader
-    let processes: Processes
+    let processes: ClusterProcessManager
     private var cluster: ClusterContext { self.processes.cluster }
 
     /// Long enough for an election.
     private static let timeout: Nanoseconds = .seconds(5)
 
     /// Returns the index of the node, and waits for an election if the partition has no leader.
-    func node() async throws(FaultError) -> Int {
+    func findLeaderNode() async throws(FaultError) -> Int {
         let deadline = self.cluster.loop.now + Self.timeout
         while true {
             let (region, table) = try await self.findTable()
-            let key = try self.key(form: table.keyForm)
-            let summary = await self.partitionSummary(of: region, key: key)
+            let key = try self.formatKey(form: table.keyForm)
+            let summary = await self.fetchPartitionSummary(of: region, key: key)
             if let table = summary.tables.first(where: { $0.index == nil }),
-                let name = summary.leader(of: try self.partition(of: table))?.node,
+                let name = summary.leader(of: try self.findPartition(of: table))?.node,
                 let node = self.processes.members.first(where: { $0.name == name })
             {
                 return node.index
@@ -42,10 +42,10 @@ import UserText
 
     private func findTable() async throws(FaultError) -> (String, NodeAPI.Partitions.Table) {
         if let region = self.leader.region {
-            _ = try FaultTargets(self.cluster.topology, dax: []).region(region)
+            _ = try FaultTargetResolver(self.cluster.topology, dax: []).resolveRegion(region)
         }
         for region in self.leader.region.map({ [$0] }) ?? self.cluster.regionNames {
-            let summary = await self.partitionSummary(of: region, key: nil)
+            let summary = await self.fetchPartitionSummary(of: region, key: nil)
             // Skipping a silent region would aim the fault at an unintended one.
             guard summary.latest != nil else {
                 throw FaultError(
@@ -64,22 +64,22 @@ import UserText
         )
     }
 
-    private func partitionSummary(of region: String, key: String?) async -> RegionPartitionSummary {
+    private func fetchPartitionSummary(of region: String, key: String?) async -> RegionPartitionSummary {
         let nodes = self.processes.members.filter { $0.region == region && $0.shouldRespond }
         let request = NodeAPI.PartitionsRequest { ($0.table, $0.key) = (self.leader.table, key) }
         let results = await self.cluster.http.sendAll(
-            nodes.map { NodeAPI.partitions.request(request, port: $0.port) }
+            nodes.map { NodeAPI.partitions.makeRequest(request, port: $0.port) }
         )
         let responses = zip(nodes, results).compactMap { node, result in
-            NodeAPI.partitions.response(result).map { (node: node.name, response: $0) }
+            NodeAPI.partitions.decodeResponse(result).map { (node: node.name, response: $0) }
         }
         return RegionPartitionSummary(region: region, responses)
     }
 
     /// Converts `pk=tea,sk=1` to the nodes' notation `tea|1`; `form` is like `pk or pk|sk`.
-    private func key(form: String) throws(FaultError) -> String? {
+    private func formatKey(form: String) throws(FaultError) -> String? {
         guard let text = self.leader.key else { return nil }
-        let values = Self.values(in: text)
+        let values = Self.parseKeyValues(in: text)
         let first = values.first { form == $0.key || form.hasPrefix("\($0.key) or \($0.key)|") }
         let sort = values.first { form.hasSuffix("|\($0.key)") }
         let ordered = [first?.value, sort?.value].compactMap { $0 }
@@ -96,7 +96,7 @@ import UserText
     }
 
     /// Splits `NAME=VALUE,…`, where a backslash escapes a character; empty if it is malformed.
-    private static func values(in text: String) -> [String: String] {
+    private static func parseKeyValues(in text: String) -> [String: String] {
         var (terms, rest) = ([""], text[...])
         while let character = rest.popFirst() {
             guard character != "," else {
@@ -113,7 +113,7 @@ import UserText
         return values
     }
 
-    private func partition(of table: NodeAPI.Partitions.Table) throws(FaultError) -> UInt64 {
+    private func findPartition(of table: NodeAPI.Partitions.Table) throws(FaultError) -> UInt64 {
         guard let key = self.leader.key else {
             if table.partitions.count == 1 { return table.partitions[0].id }
             throw FaultError(

@@ -7,7 +7,7 @@ final class ActiveFaultRule {
     private static let hitsMax = 100
 
     let definition: RequestRule
-    var rule: EffectRule
+    var rule: RequestFaultRule
     var isRemoved = false
     private var hits: [RuleStatus.Hit] = []
     private var skipped: UInt64 = 0
@@ -16,8 +16,8 @@ final class ActiveFaultRule {
     init(_ definition: RequestRule) throws(GatewayError) {
         let selector = definition.selector
         self.definition = definition
-        do throws(EffectRule.Rejection) {
-            self.rule = try EffectRule(
+        do throws(RequestFaultRule.ValidationError) {
+            self.rule = try RequestFaultRule(
                 effect: definition.effect,
                 region: selector.region,
                 operations: selector.operations,
@@ -37,22 +37,22 @@ final class ActiveFaultRule {
     }
 
     /// Returns the fault that a client requests in its query string, or nil if there is none.
-    static func requested(in query: ArraySlice<UInt8>) throws(GatewayError) -> ActiveFaultRule? {
-        let parameters = PercentCoding.parameters(in: query)
-        func value(_ name: String) -> String? { parameters.first { $0.name == name }?.value }
-        guard let effect = value(RequestEffect.parameter) else { return nil }
+    static func parse(fromQuery query: ArraySlice<UInt8>) throws(GatewayError) -> ActiveFaultRule? {
+        let parameters = PercentCoding.parseQueryParameters(in: query)
+        func queryParameter(_ name: String) -> String? { parameters.first { $0.name == name }?.value }
+        guard let effect = queryParameter(RequestEffect.parameter) else { return nil }
         // This rule is never removed, so only a timeout bounds the write's wait. Keep the default
         // short.
         let isLate = effect == RequestEffect.lateWrite.rawValue
-        let latency = value("latencyUs") ?? (isLate ? "5000000" : nil)
+        let latency = queryParameter("latencyUs") ?? (isLate ? "5000000" : nil)
         guard latency.map({ UInt64($0) != nil }) ?? true else {
             throw .malformed("latencyUs must be a whole number of microseconds")
         }
         return try ActiveFaultRule(
             RequestRule {
-                ($0.id, $0.effect, $0.error) = (RequestEffect.parameter, effect, value("error"))
-                ($0.selector.table, $0.selector.index) = (value("table"), value("index"))
-                ($0.selector.key, $0.latencyUs) = (value("key"), latency.flatMap { UInt64($0) })
+                ($0.id, $0.effect, $0.error) = (RequestEffect.parameter, effect, queryParameter("error"))
+                ($0.selector.table, $0.selector.index) = (queryParameter("table"), queryParameter("index"))
+                ($0.selector.key, $0.latencyUs) = (queryParameter("key"), latency.flatMap { UInt64($0) })
             }
         )
     }

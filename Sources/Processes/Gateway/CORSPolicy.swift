@@ -13,7 +13,7 @@ public struct CORSPolicy: Sendable {
             String($0.hasSuffix("/") ? $0.dropLast() : $0)
         }
         let isValid = self.allowed.allSatisfy { entry in
-            let authority = Self.authority(of: entry)
+            let authority = Self.hostAndPort(of: entry)
             return entry == "*"
                 || authority.first.map { $0 != "-" } == true
                     && authority.allSatisfy { $0.isLetter || $0.isNumber || ".-_:[]".contains($0) }
@@ -24,10 +24,10 @@ public struct CORSPolicy: Sendable {
     /// The response headers, each preceded by CR LF; empty unless the origin is allowed.
     ///
     /// Only the path of the DynamoDB API gets them, so pages cannot reach the control routes.
-    func headers(for request: HTTPRequest, _ bytes: [UInt8]) -> [UInt8] {
+    func responseHeaders(for request: HTTPRequest, bytes: [UInt8]) -> [UInt8] {
         guard !request.origin.isEmpty, request.path.count == 1 else { return [] }
         let origin = String(decoding: bytes[request.origin], as: UTF8.self)
-        guard self.allows(origin.lowercased()) else { return [] }
+        guard self.allowsOrigin(origin.lowercased()) else { return [] }
         var lines = ["Access-Control-Allow-Origin: \(origin)", "Vary: Origin"]
         if request.method == .options {
             lines += ["Access-Control-Allow-Methods: GET, POST", "Access-Control-Max-Age: 600"]
@@ -42,14 +42,14 @@ public struct CORSPolicy: Sendable {
         return lines.flatMap { Array("\r\n\($0)".utf8) }
     }
 
-    private func allows(_ origin: String) -> Bool {
-        let authority = Self.authority(of: origin)
+    private func allowsOrigin(_ origin: String) -> Bool {
+        let authority = Self.hostAndPort(of: origin)
         let host = authority.prefix { $0 != ":" }
         return self.allowed.contains { $0 == "*" || $0 == origin || $0 == authority || $0 == host }
     }
 
     /// The host and port, without the scheme.
-    private static func authority(of origin: String) -> Substring {
+    private static func hostAndPort(of origin: String) -> Substring {
         let parts = origin.split(separator: "/", maxSplits: 2, omittingEmptySubsequences: false)
         return parts.count == 3 && parts[1].isEmpty ? parts[2] : origin[...]
     }

@@ -9,8 +9,8 @@ import RequestFaults
 /// later resumes at the next one.
 ///
 /// 1. `routeRequest` picks the region, and waits at a request barrier.
-/// 2. `traceAndRecord` starts the trace span and the history record.
-/// 3. `enterEndpoint` counts the request, delays it and runs `applyEndpointFaults`.
+/// 2. `startTraceAndHistory` starts the trace span and the history record.
+/// 3. `passToRegionEndpoint` counts the request, delays it and runs `applyEndpointFaults`.
 /// 4. `authenticate` checks the signature and the policies.
 /// 5. `selectDatabase` picks the main cluster or a database of `atoll local`.
 /// 6. `forwardThroughRequestFaults` applies the request faults that select the request.
@@ -38,17 +38,17 @@ extension ClientConnection {
         }
         guard let region = self.targetRegion() else { return }
         if let request = self.request,
-            let service = ServiceRelay.service(of: request, self.parser.bytes),
+            let service = ServiceRelay.serviceName(of: request, bytes: self.parser.bytes),
             self.gateway.services != nil
         {
             return self.authenticate(for: region, service: service)
         }
         // A routing health check meets the same faults as clients, but stays out of metrics and the
         // history.
-        if self.isRoutingHealthCheck { return self.enterEndpoint(of: region) }
+        if self.isRoutingHealthCheck { return self.passToRegionEndpoint(of: region) }
         let barriers = self.gateway.barriers
         if barriers.isCounting,
-            barriers.hold(self, for: region, resume: { self.traceAndRecord(in: region) })
+            barriers.blockIfAtBarrier(self, for: region, resume: { self.traceAndRecord(in: region) })
         {
             return
         }
@@ -56,7 +56,7 @@ extension ClientConnection {
     }
 
     /// Counts the request, and applies the delay and then the other faults of the endpoint.
-    func enterEndpoint(of region: Region) {
+    func passToRegionEndpoint(of region: Region) {
         if !self.isRoutingHealthCheck, !self.isFromDashboard { region.countRequest(at: self.receivedAt) }
         // The recorder has skipped this request, so it must not execute.
         guard !self.isClosed else { return self.dropRequest() }
@@ -66,7 +66,7 @@ extension ClientConnection {
             return self.applyEndpointFaults(in: region)
         }
         self.fault = FaultLabel(effect: "slow")
-        self.delay(by: faults.latency) { self.applyEndpointFaults(in: region) }
+        self.delayRequest(by: faults.latency) { self.applyEndpointFaults(in: region) }
     }
 
     /// Applies the endpoint's faults other than its delay, and authenticates the request if none
@@ -79,8 +79,8 @@ extension ClientConnection {
             self.tcp.abort()
         } else if region.faults.isSilent {
             self.fault = FaultLabel(effect: "silent")
-            self.blackhole(keepsRequest: region.faults.deliversInFlight)
-            if self.shouldExecute { region.held.append(self) }
+            self.withholdResponse(keepsRequest: region.faults.deliversInFlight)
+            if self.shouldExecute { region.heldRequests.append(self) }
         } else if let response = region.faults.errorResponse {
             self.fault = FaultLabel(effect: "errors")
             self.fail(with: response)
@@ -101,9 +101,9 @@ extension ClientConnection {
             return region.faults.rules.first { $0.matches("", on: { [] }) }?.errorResponse
         }
         guard self.shouldExecute, let (bytes, target, body) = self.operation else { return nil }
-        let operation = RequestNames.operation(of: bytes[target])
+        let operation = RequestNameParser.operationName(inTarget: bytes[target])
         // The body is read once at most, however many rules there are.
-        lazy var tables = RequestNames.tables(of: operation, in: bytes, body: body)
+        lazy var tables = RequestNameParser.tableNames(of: operation, in: bytes, body: body)
         return region.faults.rules.first { $0.matches(operation, on: { tables }) }?.errorResponse
     }
 
@@ -112,7 +112,7 @@ extension ClientConnection {
         guard let authenticator = self.gateway.authenticator else { return self.selectDatabase(in: region, service: service) }
         guard self.shouldExecute, let request = self.request else { return }
         authenticator.authenticate(
-            AuthCandidate(
+            PendingAuthRequest(
                 client: self,
                 target: region,
                 request: request,
@@ -136,12 +136,12 @@ extension ClientConnection {
     /// A request for another service skips the faults and goes through `relay` to the supervisor.
     func forwardThroughRequestFaults(to region: Region, relay: ServiceRelay?, service: String?) {
         if let service, let request = self.request {
-            self.markSent()
+            self.markRequestSent()
             relay?.forward(request, bytes: self.parser.bytes, to: service, in: region.name, for: self)
         } else if self.gateway.rules.isActive || self.request?.query.isEmpty == false,
             !self.isFromDashboard
         {
-            FaultedRequest(of: self, in: region, relay).start()
+            PerRequestFaultInjector(of: self, in: region, relay).start()
         } else {
             self.sendToBackend(in: region, relay: relay)
         }
@@ -149,12 +149,12 @@ extension ClientConnection {
 
     /// Sends an operation that the faults have let through to a node or to the backup service.
     func sendToBackend(in region: Region, relay: ServiceRelay?) {
-        if self.sendOnChannel(in: region) { return }
+        if self.trySendMultiplexed(in: region) { return }
         guard let target = self.request?.operation, let relay,
             relay.isBackupOperation(target: target, in: self.parser.bytes), self.shouldExecute,
             let request = self.request, request.method == .post
-        else { return region.dispatch(self) }
-        self.markSent()
+        else { return region.dispatchRequest(of: self) }
+        self.markRequestSent()
         relay.forward(request, bytes: self.parser.bytes, to: "dynamodb", in: region.name, for: self)
     }
 
@@ -177,13 +177,13 @@ extension ClientConnection {
     /// Appends the request to a node's connection, without a copy unless headers are added.
     func appendRequest(to upstream: TCPConnection) {
         guard let request = self.request else { return }
-        self.markSent()
-        upstream.append { self.appendRelayed(request, to: &$0) }
+        self.markRequestSent()
+        upstream.appendOutput { self.appendForwardedRequest(request, to: &$0) }
     }
 
     /// Appends the request as a node receives it.
-    func appendRelayed(_ request: HTTPRequest, to out: inout [UInt8]) {
-        self.parser.appendRelayed(request, to: &out)
+    func appendForwardedRequest(_ request: HTTPRequest, to out: inout [UInt8]) {
+        self.parser.appendProxiedRequest(request, to: &out)
         // Nodes of a secured cluster reject browsers' requests unless they came through a gateway.
         let needsViaHeader = self.gateway.isClosedInside && request.mayBeFromBrowser(self.parser.bytes)
         let isEmulated = self.gateway.emulation != nil

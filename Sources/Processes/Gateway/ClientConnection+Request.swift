@@ -43,11 +43,11 @@ extension ClientConnection {
     /// The region that a request from the dashboard names; nil for any other request.
     ///
     /// Only a caller that could heal the faults may bypass them.
-    func dashboardRegion() -> Region? {
+    func dashboardRequestRegion() -> Region? {
         guard let query = self.request?.query, self.portRegion == nil, !self.isProxied else {
             return nil
         }
-        let name = PercentCoding.parameters(in: self.bytes[query])
+        let name = PercentCoding.parseQueryParameters(in: self.bytes[query])
             .first { $0.name == GatewayAPI.dashboardParameter }?.value
         guard name != nil, self.isControl, self.mayControl else { return nil }
         return self.gateway.regions.first { $0.name == name }

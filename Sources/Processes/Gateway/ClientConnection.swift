@@ -10,7 +10,7 @@ import Tracing
 ///
 /// The request in flight stays in the parser's buffer until it has a response. If one node is
 /// unreachable, the gateway can therefore send it to another without keeping a copy.
-final class ClientConnection: NodeCaller {
+final class ClientConnection: NodeRequestSender {
     private enum State {
         case idle
         /// A request is with a node, in a queue or delayed.
@@ -36,7 +36,7 @@ final class ClientConnection: NodeCaller {
     /// Whether the current request is signed for another name of the default region.
     @exclusivity(unchecked) private(set) var isSignedForAlias = false
     @exclusivity(unchecked) private(set) var parser = RequestParser()
-    @exclusivity(unchecked) private(set) var pace: ConnectionActivity
+    @exclusivity(unchecked) private(set) var activity: ConnectionActivity
     @exclusivity(unchecked) private var state = State.idle
     @exclusivity(unchecked) private(set) var request: HTTPRequest?
     /// The current request in its original form, if it arrived in signed chunks.
@@ -80,7 +80,7 @@ final class ClientConnection: NodeCaller {
     /// This connection's share of the request memory limit, released together with its buffer.
     ///
     /// A request outlives a disconnected client while it is queued or at a node.
-    @exclusivity(unchecked) private var memoryShare: RequestBytes.Share
+    @exclusivity(unchecked) private var memoryShare: RequestMemoryTracker.ClientUsage
 
     init(_ gateway: Gateway, _ tcp: TCPConnection, portRegion: Region?, isProxied: Bool) {
         self.gateway = gateway
@@ -89,8 +89,8 @@ final class ClientConnection: NodeCaller {
         self.offeredTLS = gateway.tls
         self.portRegion = portRegion
         self.isProxied = isProxied
-        self.memoryShare = RequestBytes.Share(of: gateway.requestBytes)
-        self.pace = ConnectionActivity(now: gateway.loop.now)
+        self.memoryShare = RequestMemoryTracker.ClientUsage(of: gateway.requestBytes)
+        self.activity = ConnectionActivity(now: gateway.loop.now)
         tcp.onRead = { self.handleRead($0) }
         tcp.onDrain = { self.handleDrain() }
         tcp.onEnd = { self.handleEndOfInput() }
@@ -104,9 +104,9 @@ final class ClientConnection: NodeCaller {
     /// Whether the gateway still has to send the current request to a node.
     var shouldExecute: Bool { self.state == .busy || self.outlivesClient }
 
-    func markSent() {
+    func markRequestSent() {
         self.isSent = true
-        self.releaseRequest()
+        self.untrackLateRequest()
     }
 
     private var keepsAlive: Bool { self.request?.keepsAlive ?? false }
@@ -117,7 +117,7 @@ final class ClientConnection: NodeCaller {
     /// The CORS headers of the response to the current request.
     var corsHeaders: [UInt8] {
         guard let cors = self.gateway.cors, let request = self.request else { return [] }
-        return cors.headers(for: request, self.parser.bytes)
+        return cors.responseHeaders(for: request, bytes: self.parser.bytes)
     }
 
     /// The headers that the gateway adds to the response, each preceded by CR LF.
@@ -143,11 +143,11 @@ final class ClientConnection: NodeCaller {
         {
             return
         }
-        self.countAndLog(status: response.status, body: body, isError: RegionTrafficCounts.isServiceError(status: response.status, body: body))
-        self.trace.take()?.end(status: response.status, body: body, at: self.gateway.loop.now)
+        self.countAndLogRequest(status: response.status, body: body, isError: RegionTrafficCounts.isServiceError(status: response.status, body: body))
+        self.trace.take()?.endSpan(status: response.status, body: body, at: self.gateway.loop.now)
         let added = self.addedHeaders
         self.stream.write { out in
-            parser.appendRelayed(response, keepsAlive: self.keepsAlive, to: &out)
+            parser.appendProxiedResponse(response, keepsAlive: self.keepsAlive, to: &out)
             // Insert before the two line breaks that end the head.
             if !added.isEmpty {
                 out.insert(contentsOf: added, at: out.count - response.body.count - 4)
@@ -157,12 +157,12 @@ final class ClientConnection: NodeCaller {
     }
 
     /// Passes a successful response on as it is; returns false if the gateway must read or edit it.
-    func relayUnparsed(_ response: UnsafeRawBufferPointer) -> Bool {
+    func relayRawResponse(_ response: UnsafeRawBufferPointer) -> Bool {
         guard self.state == .busy, self.keepsAlive, self.record == nil, self.onEnd == nil,
             self.appliedEffect == nil, self.fault == nil, self.gateway.cors == nil,
             self.gateway.emulation == nil
         else { return false }
-        self.countAndLog(status: 200, body: [], isError: false)
+        self.countAndLogRequest(status: 200, body: [], isError: false)
         self.stream.write { $0.append(contentsOf: response) }
         self.finishRequest()
         return true
@@ -173,7 +173,7 @@ final class ClientConnection: NodeCaller {
         self.record.take()?.recordRejection(error.name)
         if self.state == .busy, let region = self.region, let request = self.operation {
             let now = self.gateway.loop.now
-            self.gateway.errorCounts.record(error, for: request, in: region.name, now: now)
+            self.gateway.errorCounts.recordError(error, for: request, in: region.name, now: now)
         }
         self.respond(status: error.status, contentType: .amazonJSON, body: error.body)
     }
@@ -205,35 +205,35 @@ final class ClientConnection: NodeCaller {
         fields: [UInt8] = [],
         isError: Bool
     ) {
-        self.releaseRequest()
+        self.untrackLateRequest()
         let onEnd = self.onEnd.take()
         guard self.state == .busy else {
             onEnd?(ObservedResponse(status: status, body: body[...], requestID: []))
             return
         }
-        self.countAndLog(status: status, body: body[...], isError: isError)
-        self.trace.take()?.end(status: status, body: body[...], at: self.gateway.loop.now)
+        self.countAndLogRequest(status: status, body: body[...], isError: isError)
+        self.trace.take()?.endSpan(status: status, body: body[...], at: self.gateway.loop.now)
         var head = ResponseHead(status: status, contentType: type, keepsAlive: self.keepsAlive)
         head.isHead = self.method == .head
         var id: ArraySlice<UInt8> = []
         let fields = fields + self.addedHeaders
         self.stream.write { out in
             let start = out.count
-            self.gateway.writer.append(head, body: body, fields: fields, to: &out)
-            if onEnd != nil { id = Self.requestID(of: Array(out[start...])) }
+            self.gateway.writer.appendResponse(head, body: body, fields: fields, to: &out)
+            if onEnd != nil { id = Self.parseRequestID(of: Array(out[start...])) }
         }
         onEnd?(ObservedResponse(status: status, body: body[...], requestID: id))
         self.finishRequest()
     }
 
-    private static func requestID(of response: [UInt8]) -> ArraySlice<UInt8> {
+    private static func parseRequestID(of response: [UInt8]) -> ArraySlice<UInt8> {
         var parser = ResponseParser()
         parser.append(response)
         return (try? parser.next()).map { parser.bytes[$0.requestID] } ?? []
     }
 
     /// Counts and logs the current request; `status` is nil if the client gets no response.
-    private func countAndLog(status: Int?, body: ArraySlice<UInt8>, isError: Bool) {
+    private func countAndLogRequest(status: Int?, body: ArraySlice<UInt8>, isError: Bool) {
         guard let region = self.region, let request = self.request else { return }
         let bytes = self.parser.bytes
         if status != nil {
@@ -251,20 +251,20 @@ final class ClientConnection: NodeCaller {
             startedAt: self.receivedAt,
             endedAt: gateway.loop.now
         )
-        region.series.add(outcome, isError: isError)
-        gateway.requestLog.add(
+        region.series.recordRequest(outcome, isError: isError)
+        gateway.requestLog.appendRequest(
             target: request.operation,
             body: request.body,
             in: bytes,
-            region,
-            outcome
+            region: region,
+            outcome: outcome
         )
         guard status != 200 || self.fault != nil else { return }
-        gateway.requestLog.annotate(errorBody: body, fault: self.fault)
+        gateway.requestLog.annotateLatest(errorBody: body, fault: self.fault)
     }
 
     /// Whether the current request, even a blackholed one, has waited longer than `span`.
-    func hasWaited(_ span: UInt64, now: UInt64) -> Bool {
+    func hasWaited(longerThan span: UInt64, now: UInt64) -> Bool {
         (self.state == .busy || self.state == .blackholed) && self.receivedAt + span < now
     }
 
@@ -274,7 +274,7 @@ final class ClientConnection: NodeCaller {
         self.region = nil
         self.appliedEffect = nil
         self.fault = nil
-        self.pace.recordActivity(now: self.gateway.loop.now)
+        self.activity.recordActivity(now: self.gateway.loop.now)
         guard self.keepsAlive else {
             self.state = .closed
             // The client may still be sending, and must receive the response anyway.
@@ -288,7 +288,7 @@ final class ClientConnection: NodeCaller {
     // MARK: Requests
 
     private func handleRead(_ bytes: UnsafeRawBufferPointer) {
-        self.pace.recordActivity(now: self.gateway.loop.now)
+        self.activity.recordActivity(now: self.gateway.loop.now)
         guard self.state != .blackholed else { return }
         if let tls = self.offeredTLS.take(), TLSContext.isHandshake(bytes[0]) {
             self.stream.beginTLS(tls)
@@ -297,7 +297,7 @@ final class ClientConnection: NodeCaller {
         self.processRequests()
         guard !isStreamOpen else { return }
         // TLS has ended the client's stream, by close_notify or by an error.
-        if self.state == .busy { self.tcp.endInput() } else { self.tcp.closeGracefully() }
+        if self.state == .busy { self.tcp.handleEndOfInput() } else { self.tcp.closeGracefully() }
     }
 
     /// Responds to the requests that have arrived, and then closes.
@@ -310,7 +310,7 @@ final class ClientConnection: NodeCaller {
     }
 
     private func handleDrain() {
-        self.pace.recordActivity(now: self.gateway.loop.now)
+        self.activity.recordActivity(now: self.gateway.loop.now)
         self.processRequests()
     }
 
@@ -334,30 +334,30 @@ final class ClientConnection: NodeCaller {
             do throws(HTTPError) {
                 guard let request = try self.parser.next() else {
                     isIncomplete = true
-                    self.pace.recordPartialRequest(bytes: self.unfinishedBytes, now: self.gateway.loop.now)
-                    if self.parser.takeContinue() {
-                        self.stream.write { ResponseWriter.appendContinue(to: &$0) }
+                    self.activity.recordPartialRequest(bytes: self.unfinishedBytes, now: self.gateway.loop.now)
+                    if self.parser.takePending100Continue() {
+                        self.stream.write { ResponseWriter.append100Continue(to: &$0) }
                     }
                     break
                 }
                 self.request = request
                 mayBeFromDashboard = request.isControl
-                if !request.contentEncoding.isEmpty { try self.joinChunks(of: request) }
-                self.pace.requestCompleted()
+                if !request.contentEncoding.isEmpty { try self.joinSignedChunks(of: request) }
+                self.activity.requestCompleted()
             } catch {
                 self.state = .closed
-                self.stream.write { self.gateway.writer.append(error, to: &$0) }
+                self.stream.write { self.gateway.writer.appendErrorResponse(error, to: &$0) }
                 self.stream.closeGracefully()
                 return
             }
             self.state = .busy
             self.isSent = false
             self.receivedAt = self.gateway.loop.now
-            let dashboardRegion = mayBeFromDashboard ? self.dashboardRegion() : nil
+            let dashboardRegion = mayBeFromDashboard ? self.dashboardRequestRegion() : nil
             self.isFromDashboard = dashboardRegion != nil
             if let dashboardRegion { self.traceAndRecord(in: dashboardRegion) } else { self.routeRequest() }
         }
-        self.memoryShare.bytes = self.heldBytes
+        self.memoryShare.bytes = self.bufferedBytes
         if isIncomplete, self.tcp.hasInputEnded {
             self.state = .closed
             return self.stream.closeGracefully()
@@ -374,7 +374,7 @@ final class ClientConnection: NodeCaller {
     /// Replaces a request in signed chunks with its joined form.
     ///
     /// Only the authenticator needs the original.
-    private func joinChunks(of request: HTTPRequest) throws(HTTPError) {
+    private func joinSignedChunks(of request: HTTPRequest) throws(HTTPError) {
         let bytes = self.parser.bytes
         guard let body = ChunkedBody(request, bytes) else { return }
         if try self.replaceRequest(with: body.dechunkedRequest(request, bytes)) {
@@ -413,7 +413,7 @@ final class ClientConnection: NodeCaller {
         )
     }
 
-    /// Starts the request's trace span and history record, then continues with `enterEndpoint`.
+    /// Starts the request's trace span and history record, then continues with `passToRegionEndpoint`.
     func traceAndRecord(in region: Region) {
         if !self.isFromDashboard { self.region = region }
         if let tracer = self.gateway.tracer, let request = self.request {
@@ -428,7 +428,7 @@ final class ClientConnection: NodeCaller {
         if let recorder = self.gateway.recorder {
             recorder.recordRequest(RecordableRequest(client: self, region: region))
         } else {
-            self.enterEndpoint(of: region)
+            self.passToRegionEndpoint(of: region)
         }
     }
 
@@ -440,9 +440,9 @@ final class ClientConnection: NodeCaller {
         self.isSignedForAlias = false
         let scope = self.request?.credentialRegion ?? 0..<0
         if self.isProxied, let request = self.request,
-            ServiceRelay.service(of: request, self.parser.bytes) == nil
+            ServiceRelay.serviceName(of: request, bytes: self.parser.bytes) == nil
         {
-            return self.routedRegion(from: self.parser.bytes[scope])
+            return self.routeViaGlobalEndpoint(from: self.parser.bytes[scope])
         }
         if scope.isEmpty { return self.gateway.regions[0] }
         let name = self.parser.bytes[scope]
@@ -457,10 +457,10 @@ final class ClientConnection: NodeCaller {
     }
 
     /// Returns the region that the global endpoint picks for a client in its signature's region.
-    private func routedRegion(from scope: ArraySlice<UInt8>) -> Region? {
+    private func routeViaGlobalEndpoint(from scope: ArraySlice<UInt8>) -> Region? {
         let regions = self.gateway.regions
         let origin = regions.first { $0.nameBytes.elementsEqual(scope) }
-        let name = self.gateway.global?.route(from: origin, connectedTo: self.routedTo)
+        let name = self.gateway.global?.selectRegion(from: origin, connectedTo: self.routedTo)
         self.routedTo = regions.first { $0.name == name }
         // A DNS name without an address causes a connection failure, not an HTTP error.
         if self.routedTo == nil { self.tcp.abort() }
@@ -468,14 +468,14 @@ final class ClientConnection: NodeCaller {
     }
 
     var bytes: [UInt8] { self.parser.bytes }
-    var heldBytes: Int { self.parser.bytes.count + (self.chunked?.bytes.count ?? 0) }
+    var bufferedBytes: Int { self.parser.bytes.count + (self.chunked?.bytes.count ?? 0) }
 
     // MARK: Endpoint faults
 
     /// Delays the request; a write then executes even if its client disconnects first.
-    func delay(by latency: UInt64, then resume: @escaping () -> Void) {
+    func delayRequest(by latency: UInt64, then resume: @escaping () -> Void) {
         if self.mayWrite { self.keepRequestAfterDisconnect() }
-        self.delay = self.gateway.loop.timer(afterNanoseconds: latency) {
+        self.delay = self.gateway.loop.startTimer(afterNanoseconds: latency) {
             self.delay = nil
             resume()
         }
@@ -485,14 +485,14 @@ final class ClientConnection: NodeCaller {
     ///
     /// A request that a node has received executes anyway. Another write executes only with
     /// `keepsRequest`.
-    func blackhole(keepsRequest: Bool) {
+    func withholdResponse(keepsRequest: Bool) {
         if keepsRequest, !self.isSent, self.mayWrite, self.gateway.lateRequests.add(self) {
             self.keepRequestAfterDisconnect()
         } else {
             self.dropRequest()
         }
         guard self.state != .closed else { return }
-        if self.state == .busy { self.countAndLog(status: nil, body: [], isError: true) }
+        if self.state == .busy { self.countAndLogRequest(status: nil, body: [], isError: true) }
         self.state = .blackholed
         self.trace?.recordDrop(at: self.gateway.loop.now)
         if self.isSent || self.outlivesClient, self.withheldRecord == nil {
@@ -506,7 +506,7 @@ final class ClientConnection: NodeCaller {
     /// Stops keeping a request that no node has received.
     func dropRequest() {
         self.delay.take()?.cancel()
-        self.releaseRequest()
+        self.untrackLateRequest()
         guard self.state == .closed, !self.isSent else { return }
         self.record.take()?.recordRejection("the client has gone")
         self.onEnd.take()?(nil)
@@ -518,7 +518,7 @@ final class ClientConnection: NodeCaller {
         if self.gateway.authenticator != nil { _ = (self.address, self.owner) }
     }
 
-    private func releaseRequest() {
+    private func untrackLateRequest() {
         guard self.outlivesClient else { return }
         self.outlivesClient = false
         self.gateway.lateRequests.remove(self)
@@ -533,25 +533,25 @@ final class ClientConnection: NodeCaller {
 
     /// Whether the client is taking too long to send the rest of a request.
     func hasReadTimedOut(now: UInt64) -> Bool {
-        self.pace.isOverdue(self.unfinishedBytes, now: now, self.gateway.limits.timeouts)
+        self.activity.hasRequestTimedOut(bytes: self.unfinishedBytes, now: now, timeouts: self.gateway.limits.timeouts)
     }
 
     /// Whether the connection has no request in flight and has been idle long enough to evict.
     func isEvictable(now: UInt64) -> Bool {
         // A closed connection still occupies a slot until the client has read its last response.
         (self.state == .idle || self.state == .closed)
-            && self.pace.isIdle(now: now, self.gateway.limits.timeouts)
+            && self.activity.isIdle(now: now, self.gateway.limits.timeouts)
     }
 
     private func handleClose() {
-        if self.state == .busy { self.countAndLog(status: nil, body: [], isError: true) }
+        if self.state == .busy { self.countAndLogRequest(status: nil, body: [], isError: true) }
         if self.state == .busy || self.state == .blackholed { self.region?.traffic.errors += 1 }
         self.state = .closed
         self.trace.take()?.endWithoutResponse(at: self.gateway.loop.now)
         let mayExecute = self.isSent || self.outlivesClient && self.gateway.lateRequests.add(self)
         if mayExecute || self.withheldRecord != nil { self.recordDisconnect() }
         if !mayExecute { self.dropRequest() }
-        self.gateway.clientClosed(self)
+        self.gateway.removeClient(self)
     }
 
     private func recordDisconnect() {

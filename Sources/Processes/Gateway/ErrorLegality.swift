@@ -16,7 +16,7 @@ extension InjectedErrorResponse {
         let operation = request.operation
         switch self.name {
         case "ItemCollectionSizeLimitExceededException":
-            return tables.contains { !$0.list("LocalSecondaryIndexes").isEmpty }
+            return tables.contains { !$0.arrayMember("LocalSecondaryIndexes").isEmpty }
         case "ReplicatedWriteConflictException":
             return tables.contains { $0["MultiRegionConsistency"] == "STRONG" }
         case "ProvisionedThroughputExceededException", "RequestLimitExceeded":

@@ -15,27 +15,27 @@ extension Gateway {
         guard client.isControl || client.method != .post else {
             return routes.reject(APIError(403, "POST needs the header x-atoll-control: 1"))
         }
-        routes.serve(GatewayAPI.status, self.status(_:))
-        routes.serve(GatewayAPI.usage) { _ in self.errorCounts.report(now: self.loop.now) }
-        routes.serve(GatewayAPI.setEndpoint, self.setEndpoint)
-        routes.serveLater(GatewayAPI.setRequestRules, self.setRequestRules)
+        routes.serve(GatewayAPI.status, self.gatewayStatus(_:))
+        routes.serve(GatewayAPI.usage) { _ in self.errorCounts.makeUsageReport(now: self.loop.now) }
+        routes.serve(GatewayAPI.setEndpoint, self.setEndpointFaults)
+        routes.serveAsync(GatewayAPI.setRequestRules, self.setRequestRules)
         routes.serve(GatewayAPI.requestHits) { _ in RuleHits { $0.rules = self.rules.statuses } }
-        routes.serve(GatewayAPI.requests) { self.requestLog.page($0, now: self.loop.now) }
-        routes.serve(GatewayAPI.requestMetrics, self.requestMetrics)
-        routes.serve(GatewayAPI.setBarriers, self.barriers.set)
+        routes.serve(GatewayAPI.requests) { self.requestLog.readPage($0, now: self.loop.now) }
+        routes.serve(GatewayAPI.requestMetrics, self.queryRequestMetrics)
+        routes.serve(GatewayAPI.setBarriers, self.barriers.setBarriers)
         routes.serve(GatewayAPI.tolerated) { _ in self.emulation?.tolerated ?? .init() }
-        routes.serve(GatewayAPI.drain, self.drain)
-        routes.serve(GatewayAPI.reload, self.reload)
+        routes.serve(GatewayAPI.drain, self.drainNode)
+        routes.serve(GatewayAPI.reload, self.reloadConfiguration)
         routes.serve(GatewayAPI.logEvent, self.annotateHistory)
-        routes.serveLater(GatewayAPI.routing) { _, reply throws(APIError) in
-            reply.send(converting: try self.globalEndpoint().status)
+        routes.serveAsync(GatewayAPI.routing) { _, reply throws(APIError) in
+            reply.send(converting: try self.requireGlobalEndpoint().status)
         }
-        routes.serveLater(GatewayAPI.setRouting) { request, reply throws(APIError) in
-            let global = try self.globalEndpoint()
-            global.applyControls(request)
+        routes.serveAsync(GatewayAPI.setRouting) { request, reply throws(APIError) in
+            let global = try self.requireGlobalEndpoint()
+            global.applyRoutingControls(request)
             reply.send(converting: global.status)
         }
-        routes.serveLater(GatewayAPI.explain) { request, reply throws(APIError) in
+        routes.serveAsync(GatewayAPI.explain) { request, reply throws(APIError) in
             guard let authenticator = self.authenticator else {
                 throw APIError(409, "the topology has no security settings")
             }
@@ -43,28 +43,28 @@ extension Gateway {
             guard request.ask == "explain" else {
                 return reply.send(status, as: GatewayAPI.authStatus)
             }
-            try authenticator.explain(request, RegionDirectory(gateway: self), reply)
+            try authenticator.explainPolicyDecision(request, regions: RegionDirectory(gateway: self), reply: reply)
         }
-        routes.finish()
+        routes.rejectIfUnmatched()
     }
 
-    private func requestMetrics(_ query: RequestMetricsQuery) -> RequestMetrics {
+    private func queryRequestMetrics(_ query: RequestMetricsQuery) -> RequestMetrics {
         let now = self.loop.now
-        let end = RequestSeries.second(of: now)
-        let age = end - RequestSeries.second(of: self.startedAt)
+        let end = RequestTimeSeries.wholeSeconds(of: now)
+        let age = end - RequestTimeSeries.wholeSeconds(of: self.startedAt)
         let start = end - min(query.last ?? 120, RequestMetricsQuery.secondsMax, age)
         return .init {
             $0.startMs = (readClock(CLOCK_REALTIME) &- (now - start * 1_000_000_000)) / 1_000_000
-            $0.regions = self.regions.map { $0.series.report(start..<end, region: $0.name) }
+            $0.regions = self.regions.map { $0.series.metrics(for: start..<end, region: $0.name) }
         }
     }
 
-    private func globalEndpoint() throws(APIError) -> GlobalEndpoint {
+    private func requireGlobalEndpoint() throws(APIError) -> GlobalEndpoint {
         guard let global = self.global else { throw APIError(409, "there is no global endpoint") }
         return global
     }
 
-    private func reload(_: NoParameters) throws(APIError) -> Acknowledgment {
+    private func reloadConfiguration(_: NoParameters) throws(APIError) -> Acknowledgment {
         guard let read = self.configuration.reload else {
             throw APIError(409, "this gateway has no configuration to reload")
         }
@@ -80,7 +80,7 @@ extension Gateway {
         return Acknowledgment()
     }
 
-    private func drain(_ request: NodeAPI.DrainRequest) throws(APIError) -> GatewayAPI.Drain {
+    private func drainNode(_ request: NodeAPI.DrainRequest) throws(APIError) -> GatewayAPI.Drain {
         guard request.ms <= self.limits.drainMax / 1_000_000 else {
             throw APIError(400, "\"ms\" must be at most one hour")
         }
@@ -101,16 +101,16 @@ extension Gateway {
         guard let recorder = self.recorder else {
             throw APIError(409, "no history is being recorded")
         }
-        guard recorder.annotate(kind: annotation.type ?? "note", text: annotation.text, at: annotation.at) else {
+        guard recorder.annotateHistory(kind: annotation.type ?? "note", text: annotation.text, at: annotation.at) else {
             throw APIError(400, "\"type\" must be one of fault, heal, note")
         }
         return Acknowledgment()
     }
 
-    private func setEndpoint(_ request: GatewayAPI.Endpoint) throws(APIError) -> GatewayAPI.Region {
+    private func setEndpointFaults(_ request: GatewayAPI.Endpoint) throws(APIError) -> GatewayAPI.Region {
         do throws(GatewayError) {
             try self.setFaults(EndpointFaults(request), of: request.region)
-            return self.status(of: try self.region(named: request.region))
+            return self.regionStatus(of: try self.region(named: request.region))
         } catch {
             throw APIError(400, error.message)
         }
@@ -122,7 +122,7 @@ extension Gateway {
         _ reply: RouteReply<RuleHits>
     ) throws(APIError) {
         let removed: [ActiveFaultRule]
-        do throws(GatewayError) { removed = try self.rules.replace(with: request.rules) } catch {
+        do throws(GatewayError) { removed = try self.rules.replaceRules(with: request.rules) } catch {
             throw APIError(400, error.message)
         }
         for client in self.clients.values where client.silencedBy?.isRemoved == true {
@@ -135,16 +135,16 @@ extension Gateway {
         }
     }
 
-    private func status(_: NoParameters) -> GatewayAPI.Status {
+    private func gatewayStatus(_: NoParameters) -> GatewayAPI.Status {
         .init {
             ($0.port, $0.history, $0.traces) = (
                 self.port, self.recorder?.status, self.tracer?.status
             )
-            $0.regions = self.regions.map(self.status(of:))
+            $0.regions = self.regions.map(self.regionStatus(of:))
         }
     }
 
-    private func status(of region: Region) -> GatewayAPI.Region {
+    private func regionStatus(of region: Region) -> GatewayAPI.Region {
         let (traffic, faults) = (region.traffic, region.faults)
         return .init {
             ($0.region, $0.port, $0.waiting) = (region.name, region.port, self.waitingClientCount(in: region))

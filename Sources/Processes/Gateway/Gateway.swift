@@ -43,16 +43,16 @@ public final class Gateway {
     private(set) var clients: [ObjectIdentifier: ClientConnection] = [:]
     private var sweeper: LoopTimer?
     /// The total request bytes that client connections buffer.
-    let requestBytes = RequestBytes()
-    var lateRequests: LateRequests
-    let rules: RuleTable
+    let requestBytes = RequestMemoryTracker()
+    var lateRequests: DelayedRequestSet
+    let rules: FaultRuleTable
     let barriers: RequestBarriers
     let services: ServiceRelay?
     let global: GlobalEndpoint?
     /// Nil unless the gateway replaces DynamoDB Local.
     let cors: CORSPolicy?
     let databases: LocalDatabases?
-    let emulation: Emulation?
+    let emulation: EmulatorCompatibility?
 
     public init(
         _ configuration: GatewayConfiguration,
@@ -66,8 +66,8 @@ public final class Gateway {
         self.isClosedInside = configuration.isClosedInside
         if configuration.isClosedInside { DialPolicy.restrictToOwnUser() }
         self.limits = configuration.limits
-        self.lateRequests = LateRequests(configuration.limits)
-        self.rules = RuleTable(configuration.requestRules, configuration.limits, on: loop)
+        self.lateRequests = DelayedRequestSet(configuration.limits)
+        self.rules = FaultRuleTable(configuration.requestRules, configuration.limits, on: loop)
         self.barriers = RequestBarriers(on: loop)
         self.port = configuration.port
         self.address = configuration.address
@@ -80,13 +80,13 @@ public final class Gateway {
             LocalDatabases($0, configuration, on: loop)
         }
         self.emulation = configuration.emulation.map {
-            Emulation($0, supervisorPort: configuration.servicesPort, on: loop)
+            EmulatorCompatibility($0, supervisorPort: configuration.servicesPort, on: loop)
         }
         self.services = configuration.servicesPort.map {
             ServiceRelay(port: $0, loop, configuration)
         }
         self.global = configuration.routes.map {
-            GlobalEndpoint($0, home: configuration.regions[0].name, on: loop)
+            GlobalEndpoint($0, homeRegion: configuration.regions[0].name, on: loop)
         }
         self.tracer = configuration.traces.map {
             Tracer($0, resource: [.init("service.name", .text("atoll-gateway"))], on: loop)
@@ -95,16 +95,16 @@ public final class Gateway {
 
     /// Listens on every port and starts the nodes' health checks.
     public func start() throws(LoopError) {
-        self.tls = try self.makeTLS()
+        self.tls = try self.makeTLSContext()
         if self.recorder != nil || self.authenticator != nil {
             self.loop.onTurnEnd = { [recorder, authenticator] in
                 recorder?.flush()
-                authenticator?.flush()
+                authenticator?.flushAuditRecords()
             }
         }
-        self.listeners = try self.listen(port: self.port) { self.accept($0, for: nil) }
+        self.listeners = try self.listen(port: self.port) { self.acceptClient($0, for: nil) }
         self.port = self.listeners[0].port
-        let accept = { self.accept($0, for: nil) }
+        let accept = { self.acceptClient($0, for: nil) }
         if self.configuration.local != nil,
             let listener = try self.loop.listenOnIPv6Loopback(port: self.port, onAccept: accept)
         {
@@ -114,13 +114,13 @@ public final class Gateway {
             self.listeners += try self.loop.listenOnLocalhost(port: port, onAccept: accept)
         }
         let interval = self.limits.timeouts.sweepInterval
-        self.sweeper = self.loop.timer(afterNanoseconds: interval, everyNanoseconds: interval) {
+        self.sweeper = self.loop.startTimer(afterNanoseconds: interval, everyNanoseconds: interval) {
             self.closeStalledClients()
         }
         if let global = self.global {
             try global.start()
             let proxy = try self.loop.listen(port: global.port) {
-                self.accept($0, for: nil, isProxied: true)
+                self.acceptClient($0, for: nil, isProxied: true)
             }
             self.listeners.append(proxy)
         }
@@ -133,13 +133,13 @@ public final class Gateway {
 
     /// Creates a TLS context for the names by which clients reach this machine, including from
     /// containers.
-    private func makeTLS() throws(LoopError) -> TLSContext? {
+    private func makeTLSContext() throws(LoopError) -> TLSContext? {
         guard let folder = self.configuration.certificates else { return nil }
-        let hosts = ["localhost", "host.docker.internal", RouteName.global.text]
+        let hosts = ["localhost", "host.docker.internal", EndpointDNSName.global.text]
         let other = self.address.isLoopback || self.address.isWildcard ? [] : [self.address.text]
         let names = hosts.map { "DNS:" + $0 } + (["127.0.0.1"] + other).map { "IP:" + $0 }
         do throws(TLSError) {
-            return try TLSContext(try Certificates(in: folder, for: names))
+            return try TLSContext(try CertificateFiles(in: folder, for: names))
         } catch {
             let hint = "; delete \(folder) to generate new certificates at the next start"
             throw LoopError(code: -EINVAL, description: error.message + hint)
@@ -157,7 +157,7 @@ public final class Gateway {
         }
         for client in self.clients.values { client.tcp.abort() }
         self.databases?.stop()
-        self.emulation?.stop()
+        self.emulation?.saveToleratedRequests()
         self.tracer?.close()
         guard self.recorder != nil || self.authenticator != nil else { return }
         self.loop.onTurnEnd = nil
@@ -213,14 +213,14 @@ public final class Gateway {
     }
 
     private func listen(for region: Region) throws(LoopError) {
-        region.listeners = try self.listen(port: region.port) { self.accept($0, for: region) }
+        region.listeners = try self.listen(port: region.port) { self.acceptClient($0, for: region) }
         region.port = region.listeners[0].port
         guard let global = self.global, let address = global.address(of: region.name) else {
             return
         }
         do throws(LoopError) {
             let named = try self.loop.listen(port: global.port, at: address) {
-                self.accept($0, for: region)
+                self.acceptClient($0, for: region)
             }
             region.listeners.append(named)
         } catch {
@@ -250,7 +250,7 @@ public final class Gateway {
         }
     }
 
-    private func accept(_ tcp: TCPConnection, for region: Region?, isProxied: Bool = false) {
+    private func acceptClient(_ tcp: TCPConnection, for region: Region?, isProxied: Bool = false) {
         guard self.clients.count < self.limits.clientsMax || self.evictIdleClient() else {
             tcp.abort()
             return
@@ -259,17 +259,17 @@ public final class Gateway {
         self.clients[ObjectIdentifier(client)] = client
     }
 
-    func clientClosed(_ client: ClientConnection) { self.clients[ObjectIdentifier(client)] = nil }
+    func removeClient(_ client: ClientConnection) { self.clients[ObjectIdentifier(client)] = nil }
 
     /// Closes the connection that has been idle longest; returns false if none has been idle long
     /// enough.
     private func evictIdleClient() -> Bool {
         let now = self.loop.now
         let evictable = self.clients.values.filter { $0.isEvictable(now: now) }
-        guard let quietest = evictable.min(by: { $0.pace.seenAt < $1.pace.seenAt }) else {
+        guard let quietest = evictable.min(by: { $0.activity.seenAt < $1.activity.seenAt }) else {
             return false
         }
-        self.clientClosed(quietest)
+        self.removeClient(quietest)
         quietest.tcp.abort()
         return true
     }
@@ -293,7 +293,7 @@ public final class Gateway {
     func waitingClientCount(in region: Region) -> Int {
         let now = self.loop.now
         return self.clients.values.count {
-            $0.region === region && $0.hasWaited(Self.waitingThreshold, now: now)
+            $0.region === region && $0.hasWaited(longerThan: Self.waitingThreshold, now: now)
         }
     }
 
@@ -320,7 +320,7 @@ public final class Gateway {
         self.global?.updateFaults(of: region)
         if faults.rejectsConnections && !before.rejectsConnections {
             region.closeListeners()
-            region.held = []
+            region.heldRequests = []
             for client in self.lateRequests.clients(of: region) { client.dropRequest() }
         }
         for client in self.clients.values
@@ -332,9 +332,9 @@ public final class Gateway {
             if faults.rejectsConnections || client.isBlackholed && !faults.isSilent && client.silencedBy == nil
             {
                 client.tcp.abort()
-            } else if faults.isSilent, client.isWaiting, !self.barriers.holds(client) {
+            } else if faults.isSilent, client.isWaiting, !self.barriers.isBlocking(client: client) {
                 client.fault = FaultLabel(effect: "silent")
-                client.blackhole(keepsRequest: faults.deliversInFlight)
+                client.withholdResponse(keepsRequest: faults.deliversInFlight)
             }
         }
         region.releaseHeldRequests()

@@ -7,20 +7,20 @@ import TLS
 /// It sees each request after the endpoint's faults and before any node or service does.
 public protocol GatewayAuthenticator: AnyObject {
     /// Allows or rejects the request, at once or later.
-    func authenticate(_ visit: AuthCandidate)
+    func authenticate(_ request: PendingAuthRequest)
 
     /// Rereads the access keys, and reports what is failing.
     func reloadKeys() -> GatewayAPI.AuthStatus
 
     /// Explains a policy decision, at once or later.
-    func explain(
+    func explainPolicyDecision(
         _ request: GatewayAPI.AuthRequest,
-        _ regions: RegionDirectory,
-        _ reply: RouteReply<GatewayAPI.Explanation>
+        regions: RegionDirectory,
+        reply: RouteReply<GatewayAPI.Explanation>
     ) throws(APIError)
 
     /// Flushes buffered records at the end of each loop turn, before the turn's output is sent.
-    func flush()
+    func flushAuditRecords()
 
     func close()
 }
@@ -48,7 +48,7 @@ public struct ObservedResponse {
 }
 
 /// A request that waits for the authenticator to allow or reject it.
-public struct AuthCandidate {
+public struct PendingAuthRequest {
     let client: ClientConnection
     let target: Region
     public let request: HTTPRequest
@@ -81,9 +81,9 @@ public struct AuthCandidate {
 
     /// The call that ``service`` would receive, or nil if it is too large or cannot be
     /// decompressed.
-    public var relayed: RelayedCall? {
+    public var relayed: ForwardedServiceRequest? {
         let bytesMax = self.regions.gateway.limits.serviceCallBytesMax
-        return RelayedCall(self.request, self.bytes).flatMap {
+        return ForwardedServiceRequest(self.request, self.bytes).flatMap {
             $0.body.count <= bytesMax ? $0 : nil
         }
     }

@@ -36,7 +36,7 @@ public struct GatewayConfiguration: Sendable {
     }
 
     /// The configuration of the global endpoint, which only this machine can reach.
-    public struct Routes: Sendable {
+    public struct GlobalRouting: Sendable {
         var settings: RoutingSettings
         var regions: [RoutedRegion]
         /// The port of the proxy at 127.0.0.1, and of each region at its own address.
@@ -58,8 +58,8 @@ public struct GatewayConfiguration: Sendable {
         }
 
         /// Sets the routing controls from a `GatewayAPI.RoutingRequest` as JSON.
-        public mutating func setControls(_ text: String) throws(GatewayError) {
-            self.controls = try decoded(text, option: "--routes")
+        public mutating func setRoutingControls(json text: String) throws(GatewayError) {
+            self.controls = try decodeJSONOption(text, option: "--routes")
         }
     }
 
@@ -82,11 +82,11 @@ public struct GatewayConfiguration: Sendable {
     public var servicesPort: UInt16?
     /// The destination of trace spans, or nil if tracing is off.
     public var traces: TraceSettings?
-    public var routes: Routes?
+    public var routes: GlobalRouting?
     /// Whether the first region also serves the AWS regions that the cluster lacks.
     public var servesAnyRegion = false
     /// Nil unless the gateway replaces DynamoDB Local.
-    public var local: LocalEndpoint?
+    public var local: DynamoDBLocalSettings?
     /// Nil without `--like`.
     public var emulation: EmulationSettings?
     /// A second port for all regions, on `localhost` only.
@@ -106,14 +106,14 @@ public struct GatewayConfiguration: Sendable {
 
     /// Sets the initial request faults from `RequestRules` as JSON.
     public mutating func setRequestRules(_ text: String) throws(GatewayError) {
-        let rules = (try decoded(text, option: "--request-rules") as RequestRules).rules
-        _ = try RuleTable.validated(rules)
+        let rules = (try decodeJSONOption(text, option: "--request-rules") as RequestRules).rules
+        _ = try FaultRuleTable.validateRules(rules)
         self.requestRules = rules
     }
 
     /// Sets the initial faults from a JSON array of `GatewayAPI.Endpoint`.
     public mutating func setFaults(_ text: String) throws(GatewayError) {
-        let entries: [GatewayAPI.Endpoint] = try decoded(text, option: "--endpoints")
+        let entries: [GatewayAPI.Endpoint] = try decodeJSONOption(text, option: "--endpoints")
         for entry in entries {
             guard let index = self.regions.firstIndex(where: { $0.name == entry.region }) else {
                 throw .unknownRegion(entry.region, known: self.regions.map(\.name))
@@ -123,12 +123,12 @@ public struct GatewayConfiguration: Sendable {
     }
 }
 
-private func decoded<Value: Decodable>(_ text: String, option: String) throws(GatewayError) -> Value
+private func decodeJSONOption<Value: Decodable>(_ text: String, option: String) throws(GatewayError) -> Value
 {
     guard let json = try? JSONValue(parsing: Array(text.utf8)) else {
         throw .malformed("\(option) is not valid JSON")
     }
-    do throws(JSONMismatch) { return try json.decoded() } catch {
+    do throws(JSONDecodingError) { return try json.decoded() } catch {
         throw .malformed("\(option): \(error)")
     }
 }

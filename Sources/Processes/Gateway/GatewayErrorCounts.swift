@@ -6,7 +6,7 @@ import RequestFaults
 /// No node counts them, and in an outage they are all that clients get. The counts only grow, until
 /// they restart under a later `epoch`.
 struct GatewayErrorCounts {
-    private struct Row: Hashable {
+    private struct CounterKey: Hashable {
         var region: String
         var table: String
         var operation: String
@@ -25,18 +25,18 @@ struct GatewayErrorCounts {
         "BatchWriteItem", "TransactGetItems", "TransactWriteItems", "SearchVectors",
     ]
 
-    private var counts: [Row: UInt64] = [:]
+    private var counts: [CounterKey: UInt64] = [:]
     private var epoch: UInt64 = 0
     private var countedAt: UInt64 = 0
 
-    mutating func record(
+    mutating func recordError(
         _ error: InjectedErrorResponse,
         for request: (bytes: [UInt8], target: Range<Int>, body: Range<Int>),
         in region: String,
         now: UInt64
     ) {
-        let isThrottle = RequestSummary.isThrottle(error.name)
-        let operation = RequestNames.operation(of: request.bytes[request.target])
+        let isThrottle = RequestSummary.isThrottlingError(error.name)
+        let operation = RequestNameParser.operationName(inTarget: request.bytes[request.target])
         guard isThrottle || error.status >= 500, Self.operations.contains(operation),
             request.body.count <= Self.bodyBytesMax
         else { return }
@@ -45,14 +45,14 @@ struct GatewayErrorCounts {
         }
         self.countedAt = now
         let counterName = isThrottle ? "throttled" : "systemErrors"
-        for table in RequestNames.tables(of: operation, in: request.bytes, body: request.body) {
-            let row = Row(region: region, table: table, operation: operation, counterName: counterName)
+        for table in RequestNameParser.tableNames(of: operation, in: request.bytes, body: request.body) {
+            let row = CounterKey(region: region, table: table, operation: operation, counterName: counterName)
             self.counts[row, default: 0] += 1
         }
     }
 
     /// Old counts are reported one last time and dropped, so that an outage has no lasting cost.
-    mutating func report(now: UInt64) -> GatewayAPI.Usage {
+    mutating func makeUsageReport(now: UInt64) -> GatewayAPI.Usage {
         var usage = GatewayAPI.Usage()
         usage.epoch = self.epoch
         usage.errors = self.counts.map { row, count in

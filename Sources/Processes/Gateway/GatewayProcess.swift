@@ -14,7 +14,7 @@ public enum GatewayProcess {
         raiseFileDescriptorLimit()
         let book: HostDirectory?
         do throws(TLSError) {
-            book = configuration.hosts.isEmpty ? nil : try HostsKey.hostDirectory(of: configuration.hosts)
+            book = configuration.hosts.isEmpty ? nil : try HostsPreSharedKey.makeHostDirectory(of: configuration.hosts)
         } catch {
             throw .malformed(error.message)
         }

@@ -21,16 +21,16 @@ final class GlobalEndpoint {
     let port: UInt16
     private let dnsPort: UInt16
     /// The region assumed for a client whose location is unknown.
-    private var home: String
+    private var homeRegion: String
     private var controls: GatewayAPI.RoutingRequest
     private var nameServer: NameServer?
     private var timer: LoopTimer?
 
-    init(_ routes: GatewayConfiguration.Routes, home: String, on loop: EventLoop) {
+    init(_ routes: GatewayConfiguration.GlobalRouting, homeRegion: String, on loop: EventLoop) {
         self.loop = loop
         self.port = routes.port
         self.dnsPort = routes.dnsPort
-        self.home = home
+        self.homeRegion = homeRegion
         self.controls = routes.controls
         let now = Instant(nanoseconds: loop.now)
         self.router = FailoverRouter(routes.settings, regions: routes.regions, seed: loop.now, now: now)
@@ -42,9 +42,9 @@ final class GlobalEndpoint {
         self.nameServer = try NameServer(port: self.dnsPort, on: self.loop) { message, resolver in
             // As on Route 53, the resolver's address determines the client's location.
             let origin = self.router.regions.first { $0.addressText == resolver.text }
-            return self.router.reply(to: message, from: origin?.name ?? self.home)
+            return self.router.makeDNSReply(to: message, from: origin?.name ?? self.homeRegion)
         }
-        self.applyControls(self.controls)
+        self.applyRoutingControls(self.controls)
     }
 
     func stop() {
@@ -53,30 +53,30 @@ final class GlobalEndpoint {
     }
 
     /// Applies new settings or regions.
-    func reconfigure(_ routes: GatewayConfiguration.Routes, home: String) {
+    func reconfigure(_ routes: GatewayConfiguration.GlobalRouting, home: String) {
         if routes.settings.interval != self.router.settings.interval { self.timer.take()?.cancel() }
-        self.home = home
+        self.homeRegion = home
         self.router.reconfigure(routes.settings, regions: routes.regions, now: self.now)
-        self.applyControls(self.controls)
+        self.applyRoutingControls(self.controls)
     }
 
-    func applyControls(_ controls: GatewayAPI.RoutingRequest) {
+    func applyRoutingControls(_ controls: GatewayAPI.RoutingRequest) {
         self.controls = controls
         let names = self.router.regions.map(\.name)
         // Turn controls on before turning others off, or the events could show all of them off.
         for name in names where !controls.off.contains(name) {
-            self.router.set(name, isOn: true, now: self.now)
+            self.router.setRoutingControl(name, isOn: true, now: self.now)
         }
-        for name in controls.off { self.router.set(name, isOn: false, now: self.now) }
+        for name in controls.off { self.router.setRoutingControl(name, isOn: false, now: self.now) }
         guard controls.checks != false, self.timer == nil else { return }
         let interval = self.router.settings.interval
-        self.timer = self.loop.timer(afterNanoseconds: interval, everyNanoseconds: interval) {
+        self.timer = self.loop.startTimer(afterNanoseconds: interval, everyNanoseconds: interval) {
             for name in self.router.regions.map(\.name) { self.checkHealth(of: name) }
         }
     }
 
     func updateFaults(of region: Region) {
-        self.router.set(region.name, hasEmptyRecord: region.faults.hasEmptyRecord, now: self.now)
+        self.router.setDNSRecord(of: region.name, isEmpty: region.faults.hasEmptyRecord, now: self.now)
     }
 
     /// Returns the address to which a region's name resolves.
@@ -85,31 +85,31 @@ final class GlobalEndpoint {
     }
 
     /// Returns the region for a request to the proxy, or nil if the name does not resolve.
-    func route(from origin: Region?, connectedTo: Region?) -> String? {
-        let origin = origin?.name ?? self.home
+    func selectRegion(from origin: Region?, connectedTo: Region?) -> String? {
+        let origin = origin?.name ?? self.homeRegion
         return self.router.route(from: origin, connectedTo: connectedTo?.name, now: self.now)
     }
 
     var status: JSONValue {
-        self.router.json(now: self.now)
-            .adding(["proxyPort": .integer(self.port), "dnsPort": .integer(self.dnsPort)])
+        self.router.statusJSON(now: self.now)
+            .addingMembers(["proxyPort": .integer(self.port), "dnsPort": .integer(self.dnsPort)])
     }
 
     private func checkHealth(of region: String) {
         guard let address = self.address(of: region) else { return }
-        let request = self.healthCheckRequest(to: RouteName.regional(region).text)
+        let request = self.healthCheckRequest(to: EndpointDNSName.regional(region).text)
         let timeout = self.router.settings.timeout
-        self.loop.exchange(request, port: self.port, at: address, timeout: timeout) {
-            self.router.recordCheck(region, passed: (try? $0.get())?.status == 200, now: self.now)
+        self.loop.sendHTTPRequest(request, port: self.port, at: address, timeout: timeout) {
+            self.router.recordHealthCheck(region, passed: (try? $0.get())?.status == 200, now: self.now)
         }
     }
 
     private func healthCheckRequest(to host: String) -> [UInt8] {
         let target = "/?" + Self.checkQuery
         guard let table = self.router.settings.table else {
-            return HTTPRequestBuilder(method: "GET", target: target, host: host).bytes()
+            return HTTPRequestBuilder(method: "GET", target: target, host: host).serialize()
         }
-        var request = HTTPRequestBuilder.amazonJSON(Self.checkOperation, host: host)
+        var request = HTTPRequestBuilder.awsJSONRequest(Self.checkOperation, host: host)
         request.target = target
         // This scan is as cheap as a GetItem and needs no key. Without a segment it would read an
         // empty table to its end, with a cross-region round trip for each partition of an MRSC
@@ -118,6 +118,6 @@ final class GlobalEndpoint {
             "TableName": .string(table), "ConsistentRead": true, "Select": "COUNT", "Limit": 1,
             "Segment": 0, "TotalSegments": 1_000_000,
         ]
-        return request.bytes(body: scan.serialized())
+        return request.serialize(body: scan.serialized())
     }
 }

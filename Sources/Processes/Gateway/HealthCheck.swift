@@ -17,7 +17,7 @@ final class HealthCheck {
     /// The start of the response from a node that cannot reach some peers in its region.
     private static let partialPrefix = Array("not heard by all".utf8)
     private static let request =
-        HTTPRequestBuilder(method: "GET", target: "/", host: "127.0.0.1").bytes()
+        HTTPRequestBuilder(method: "GET", target: "/", host: "127.0.0.1").serialize()
 
     private let activity: RegionActivity
     private let port: UInt16
@@ -73,7 +73,7 @@ final class HealthCheck {
         guard !self.isStopped else { return }
         self.timer?.cancel()
         self.dueAt = self.loop.now + delay
-        self.timer = self.loop.timer(afterNanoseconds: delay) { self.runCheck() }
+        self.timer = self.loop.startTimer(afterNanoseconds: delay) { self.runCheck() }
     }
 
     private func runCheck() {
@@ -111,7 +111,7 @@ final class HealthCheck {
                 tcp.readResponses { self.handleResponse($0) }
                 tcp.onClose = { _ in self.handleClose() }
                 if self.isStopped { tcp.abort() } else { self.runCheck() }
-            case .failure: self.retry(reporting: .down)
+            case .failure: self.scheduleRetry(reporting: .down)
             }
         }
     }
@@ -121,7 +121,7 @@ final class HealthCheck {
         // A node that is cut off from its region returns 503. It is only suspect, because it
         // still serves eventually consistent reads.
         guard response.status == 200 else {
-            return self.retry(reporting: response.status == 503 ? .suspect : .down)
+            return self.scheduleRetry(reporting: response.status == 503 ? .suspect : .down)
         }
         self.graceEndsAt = 0
         self.report(response.body.starts(with: Self.partialPrefix) ? .partial : .healthy)
@@ -133,7 +133,7 @@ final class HealthCheck {
     }
 
     /// During the grace period the node's health stays unknown, which keeps requests queued.
-    private func retry(reporting health: NodeConnectionPool.Health) {
+    private func scheduleRetry(reporting health: NodeConnectionPool.Health) {
         guard self.loop.now >= self.graceEndsAt else {
             return self.scheduleCheck(after: self.limits.startupRetryInterval)
         }

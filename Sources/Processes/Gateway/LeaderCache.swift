@@ -24,7 +24,7 @@ public struct LeaderCache {
     public init() {}
 
     /// Records a hint; `node` is the caller's number for the node that it names.
-    public mutating func record(_ hint: LeaderHint, node: Int) {
+    public mutating func recordHint(_ hint: LeaderHint, node: Int) {
         if self.hintCount == Self.hintsMax { self = LeaderCache() }
         self.hintCount += 1
         let name = XXHash64.hash(hint.table)
@@ -39,12 +39,12 @@ public struct LeaderCache {
     /// Returns the leader for a write or a strongly consistent read, if it is known.
     ///
     /// Other reads have none: they must reach all replicas, or they would never be stale.
-    public func leader(ofBody body: UnsafeRawBufferPointer, isRead: Bool) -> Int? {
-        guard !self.tables.isEmpty, !isRead || Self.mentionsConsistency(body) else { return nil }
-        return body.withMemoryRebound(to: UInt8.self) { try? self.leader($0, isRead: isRead) }
+    public func findLeader(forRequestBody body: UnsafeRawBufferPointer, isRead: Bool) -> Int? {
+        guard !self.tables.isEmpty, !isRead || Self.containsConsistentRead(body) else { return nil }
+        return body.withMemoryRebound(to: UInt8.self) { try? self.parseAndFindLeader($0, isRead: isRead) }
     }
 
-    private static func mentionsConsistency(_ body: UnsafeRawBufferPointer) -> Bool {
+    private static func containsConsistentRead(_ body: UnsafeRawBufferPointer) -> Bool {
         let name: StaticString = "ConsistentRead"
         let length = name.utf8CodeUnitCount
         var rest = body
@@ -57,27 +57,27 @@ public struct LeaderCache {
         return false
     }
 
-    private func leader(_ body: UnsafeBufferPointer<UInt8>, isRead: Bool) throws(JSONError) -> Int?
+    private func parseAndFindLeader(_ body: UnsafeBufferPointer<UInt8>, isRead: Bool) throws(JSONError) -> Int?
     {
         var reader = JSONReader(body)
         var (name, item, needsLeader) = (UInt64?.none, Int?.none, !isRead)
         try reader.beginObject()
         while let member = try reader.nextName() {
-            if reader.isText(member, "TableName") {
-                let text = try reader.string()
+            if reader.stringEquals(member, "TableName") {
+                let text = try reader.readString()
                 name = reader.withBytes(of: text) { XXHash64.hash($0) }
                 if item != nil, needsLeader { break }
                 continue
-            } else if reader.isText(member, "Item") || reader.isText(member, "Key") {
+            } else if reader.stringEquals(member, "Item") || reader.stringEquals(member, "Key") {
                 item = reader.offset
                 if name != nil, needsLeader { break }
-            } else if isRead, reader.isText(member, "ConsistentRead") {
-                needsLeader = try reader.kind() == .isTrue
+            } else if isRead, reader.stringEquals(member, "ConsistentRead") {
+                needsLeader = try reader.peekKind() == .isTrue
             }
-            try reader.skip()
+            try reader.skipValue()
         }
         guard needsLeader, let name, let item, let table = self.tables[name],
-            let token = try Self.token(of: table.attribute, JSONReader(body, at: item))
+            let token = try Self.partitionKeyToken(of: table.attribute, reader: JSONReader(body, at: item))
         else { return nil }
         let index = table.ranges.indices.bisect {
             table.ranges[$0].tokens.upperBound >= token
@@ -89,24 +89,24 @@ public struct LeaderCache {
     }
 
     /// Returns the token of a partition key attribute in the object at the reader's offset.
-    private static func token(of attribute: [UInt8], _ reader: consuming JSONReader)
+    private static func partitionKeyToken(of attribute: [UInt8], reader: consuming JSONReader)
         throws(JSONError) -> UInt64?
     {
         try reader.beginObject()
         while let member = try reader.nextName() {
             guard reader.withBytes(of: member, { $0.elementsEqual(attribute) }) else {
-                try reader.skip()
+                try reader.skipValue()
                 continue
             }
             try reader.beginObject()
             guard let type = try reader.nextName() else { return nil }
-            let (isString, isNumber) = (reader.isText(type, "S"), reader.isText(type, "N"))
-            let value = try reader.string()
+            let (isString, isNumber) = (reader.stringEquals(type, "S"), reader.stringEquals(type, "N"))
+            let value = try reader.readString()
             return reader.withBytes(of: value) { text in
                 if isString { return XXHash64.hash(text) }
                 let key =
                     isNumber ? try? DecimalNumber(text: text).packed : try? Base64.decode(text)
-                return key.map { ItemKey.token(of: $0[...]) }
+                return key.map { ItemKey.hashToken(of: $0[...]) }
             }
         }
         return nil

@@ -4,11 +4,11 @@ import HTTP
 import RequestFaults
 
 /// Stores the databases of `atoll local` and starts their clusters; number 0 is the main cluster.
-public protocol DatabaseStore: Sendable {
+public protocol LocalDatabaseProvider: Sendable {
     /// Finds or creates the database of `KEY/REGION`.
-    func number(of identity: [UInt8]) throws(DatabaseError) -> Int
+    func findOrCreateDatabase(for identity: [UInt8]) throws(DatabaseError) -> Int
     /// Starts the database's cluster, which must stop when its standard input closes.
-    func start(
+    func startCluster(
         _ number: Int,
         on loop: EventLoop,
         onExit: @escaping (DatabaseError) -> Void
@@ -33,13 +33,13 @@ public enum DatabaseError: Error {
 
 /// Gives each pair of access key and region its own database, as DynamoDB Local does.
 final class LocalDatabases {
-    fileprivate let store: any DatabaseStore
+    fileprivate let store: any LocalDatabaseProvider
     fileprivate let configuration: GatewayConfiguration
     fileprivate let loop: EventLoop
-    /// `database` is nil for the owner of the main cluster.
+    /// `findDatabase` is nil for the owner of the main cluster.
     private var known: [(key: [UInt8], region: [UInt8], database: LocalDatabase?)] = []
 
-    init(_ store: any DatabaseStore, _ configuration: GatewayConfiguration, on loop: EventLoop) {
+    init(_ store: any LocalDatabaseProvider, _ configuration: GatewayConfiguration, on loop: EventLoop) {
         self.store = store
         self.configuration = configuration
         self.loop = loop
@@ -50,7 +50,7 @@ final class LocalDatabases {
         // Atoll's own commands use the region's port or do not sign.
         guard client.portRegion == nil, !request.accessKey.isEmpty else { return false }
         do throws(DatabaseError) {
-            guard let database = try self.database(for: request, client.bytes) else { return false }
+            guard let database = try self.findDatabase(for: request, bytes: client.bytes) else { return false }
             try database.forwardWhenReady(client, service: service)
         } catch {
             client.fail(with: error.response)
@@ -58,15 +58,15 @@ final class LocalDatabases {
         return true
     }
 
-    private func database(
+    private func findDatabase(
         for request: HTTPRequest,
-        _ bytes: [UInt8]
+        bytes: [UInt8]
     ) throws(DatabaseError) -> LocalDatabase? {
         let (key, region) = (bytes[request.accessKey], bytes[request.credentialRegion])
         for entry in self.known where entry.key[...] == key && entry.region[...] == region {
             return entry.database
         }
-        let number = try self.store.number(of: Array(key) + [UInt8(ascii: "/")] + region)
+        let number = try self.store.findOrCreateDatabase(for: Array(key) + [UInt8(ascii: "/")] + region)
         let isTaken = self.known.contains { $0.database?.number ?? 0 == number }
         guard !isTaken else {
             throw .unavailable("A database's files were deleted while in use. Restart atoll local.")
@@ -77,10 +77,10 @@ final class LocalDatabases {
     }
 
     /// Starts one cluster at a time, because two that start together may pick the same free port.
-    fileprivate func startNext() {
+    fileprivate func startNextDatabase() {
         let databases = self.known.compactMap(\.database)
         guard !databases.contains(where: \.isStarting) else { return }
-        databases.first(where: \.isAwaited)?.start()
+        databases.first(where: \.hasWaitingClients)?.start()
     }
 
     /// Blocks until all clusters have exited, because the supervisor may delete their files next.
@@ -96,7 +96,7 @@ private final class LocalDatabase {
     private static let pollInterval: UInt64 = 5_000_000
 
     let number: Int
-    private unowned let all: LocalDatabases
+    private unowned let owner: LocalDatabases
     private let configuration: GatewayConfiguration
     private let loop: EventLoop
     private let region: Region
@@ -107,15 +107,15 @@ private final class LocalDatabase {
     private var waiting: [(client: ClientConnection, service: String?)] = []
 
     var isStarting: Bool { self.poll != nil }
-    var isAwaited: Bool { !self.waiting.isEmpty }
+    var hasWaitingClients: Bool { !self.waiting.isEmpty }
 
-    init(_ number: Int, of all: LocalDatabases) {
+    init(_ number: Int, of owner: LocalDatabases) {
         self.number = number
-        self.all = all
-        self.configuration = all.configuration
-        self.loop = all.loop
-        let name = all.configuration.regions[0].name
-        self.region = Region(.init(name: name, port: 0, nodes: []), all.loop, all.configuration)
+        self.owner = owner
+        self.configuration = owner.configuration
+        self.loop = owner.loop
+        let name = owner.configuration.regions[0].name
+        self.region = Region(.init(name: name, port: 0, nodes: []), owner.loop, owner.configuration)
     }
 
     func forwardWhenReady(_ client: ClientConnection, service: String?) throws(DatabaseError) {
@@ -126,7 +126,7 @@ private final class LocalDatabase {
             throw .unavailable("Too many requests are waiting for this database to start.")
         }
         self.waiting.append((client, service))
-        self.all.startNext()
+        self.owner.startNextDatabase()
     }
 
     /// Signals the cluster to stop, and returns the process to wait for.
@@ -139,37 +139,37 @@ private final class LocalDatabase {
 
     func start() {
         do throws(DatabaseError) {
-            self.process = try self.all.store.start(self.number, on: self.loop, onExit: self.fail)
+            self.process = try self.owner.store.startCluster(self.number, on: self.loop, onExit: self.failWaitingClients)
         } catch {
-            return self.fail(error)
+            return self.failWaitingClients(with: error)
         }
         let interval = Self.pollInterval
-        self.poll = self.loop.timer(afterNanoseconds: interval, everyNanoseconds: interval) {
+        self.poll = self.loop.startTimer(afterNanoseconds: interval, everyNanoseconds: interval) {
             self.connectIfReady()
         }
     }
 
     private func connectIfReady() {
         guard let pid = self.process?.pid,
-            let ports = self.all.store.ports(of: self.number, pid: pid)
+            let ports = self.owner.store.ports(of: self.number, pid: pid)
         else { return }
         self.poll.take()?.cancel()
-        let waiting = self.takeWaiting()
+        let waiting = self.dequeueWaitingClients()
         let name = "the node of database \(self.number)"
         self.region.updateNodes([.init(name: name, port: ports.node)], on: self.loop)
         self.services = ServiceRelay(port: ports.services, self.loop, self.configuration)
         for (client, service) in waiting {
             client.forwardThroughRequestFaults(to: self.region, relay: self.services, service: service)
         }
-        self.all.startNext()
+        self.owner.startNextDatabase()
     }
 
-    private func fail(_ error: DatabaseError) {
+    private func failWaitingClients(with error: DatabaseError) {
         self.process = nil
-        let waiting = self.takeWaiting()
+        let waiting = self.dequeueWaitingClients()
         self.disconnect()
         for (client, _) in waiting { client.fail(with: error.response) }
-        self.all.startNext()
+        self.owner.startNextDatabase()
     }
 
     private func disconnect() {
@@ -178,7 +178,7 @@ private final class LocalDatabase {
         self.region.updateNodes([], on: self.loop)
     }
 
-    private func takeWaiting() -> [(client: ClientConnection, service: String?)] {
+    private func dequeueWaitingClients() -> [(client: ClientConnection, service: String?)] {
         defer { self.waiting = [] }
         return self.waiting.filter(\.client.shouldExecute)
     }

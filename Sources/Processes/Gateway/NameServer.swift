@@ -8,17 +8,17 @@ final class NameServer {
     private static let unreadBytesMax = 64 << 10
 
     private let loop: EventLoop
-    private let reply: UDPResponder.Respond
+    private let reply: UDPResponder.DatagramHandler
     private var responder: UDPResponder?
     private var listener: TCPListener?
     private var connections = 0
 
-    init(port: UInt16, on loop: EventLoop, reply: @escaping UDPResponder.Respond) throws(LoopError)
+    init(port: UInt16, on loop: EventLoop, reply: @escaping UDPResponder.DatagramHandler) throws(LoopError)
     {
         self.loop = loop
         self.reply = reply
         self.listener = try loop.listen(port: port) { self.accept($0) }
-        self.responder = try loop.respond(port: port, reply)
+        self.responder = try loop.serveUDP(port: port, reply)
     }
 
     func close() {
@@ -31,7 +31,7 @@ final class NameServer {
             return tcp.abort()
         }
         self.connections += 1
-        let end = self.loop.timer(afterNanoseconds: Self.connectionAge) { tcp.abort() }
+        let end = self.loop.startTimer(afterNanoseconds: Self.connectionAge) { tcp.abort() }
         tcp.outboundBytesMax = Self.unreadBytesMax
         tcp.onClose = { _ in
             self.connections -= 1

@@ -3,7 +3,7 @@ import HTTP
 
 /// The gateway's keep-alive connections to one node, and that node's health.
 ///
-/// Each connection carries one request at a time; single-item requests share a ``NodeChannel``. The
+/// Each connection carries one request at a time; single-item requests share a ``MultiplexedNodeChannel``. The
 /// health check has its own connection, as a load balancer's would. A failed connection attempt
 /// takes the node out of rotation at once, and silence does after ``GatewayLimits/suspectAfter``.
 final class NodeConnectionPool {
@@ -25,7 +25,7 @@ final class NodeConnectionPool {
     private let loop: EventLoop
     private let limits: GatewayLimits
     private var idle: [NodeConnection] = []
-    private var all: [ObjectIdentifier: NodeConnection] = [:]
+    private var connections: [ObjectIdentifier: NodeConnection] = [:]
     private var connecting = 0
     private var check: HealthCheck?
     private var idleSweepTimer: LoopTimer?
@@ -35,15 +35,15 @@ final class NodeConnectionPool {
     /// read.
     private var longResponses: [NodeConnection] = []
 
-    private(set) lazy var channel = NodeChannel(self, self.loop)
+    private(set) lazy var channel = MultiplexedNodeChannel(self, self.loop)
 
     @exclusivity(unchecked) var isLeaving: Bool
     var isDraining: Bool { self.drainTimer != nil || self.isLeaving }
-    var connectionCount: Int { self.all.count + (self.channel.isConnected ? 1 : 0) }
+    var connectionCount: Int { self.connections.count + (self.channel.isConnected ? 1 : 0) }
     /// The requests that the node has not responded to, whether or not their clients still wait.
     var requestsInFlight: Int { self.busyConnections + self.channel.requestsInFlight }
     /// The pooled connections that carry a request, or are being opened for one.
-    var busyConnections: Int { self.all.count + self.connecting - self.idle.count }
+    var busyConnections: Int { self.connections.count + self.connecting - self.idle.count }
 
     init(
         _ node: GatewayConfiguration.Node,
@@ -66,7 +66,7 @@ final class NodeConnectionPool {
         self.check = check
         check.start()
         let interval = self.limits.idleConnectionAge
-        self.idleSweepTimer = self.loop.timer(afterNanoseconds: interval, everyNanoseconds: interval) {
+        self.idleSweepTimer = self.loop.startTimer(afterNanoseconds: interval, everyNanoseconds: interval) {
             self.closeUnused()
         }
     }
@@ -76,15 +76,15 @@ final class NodeConnectionPool {
         self.idleSweepTimer?.cancel()
         self.drainTimer?.cancel()
         self.channel.abort()
-        for connection in self.all.values { connection.tcp.abort() }
+        for connection in self.connections.values { connection.tcp.abort() }
     }
 
     // MARK: Requests
 
     /// Sends a request on an idle or a new connection; returns false if the pool is full.
-    func trySend(_ client: any NodeCaller) -> Bool {
+    func trySend(_ client: any NodeRequestSender) -> Bool {
         if self.trySendOnIdleConnection(client) { return true }
-        guard self.all.count + self.connecting < self.limits.connectionsPerNodeMax else {
+        guard self.connections.count + self.connecting < self.limits.connectionsPerNodeMax else {
             return false
         }
         self.connect(for: client)
@@ -92,7 +92,7 @@ final class NodeConnectionPool {
     }
 
     /// Sends a request on an idle connection; returns false if there is none.
-    func trySendOnIdleConnection(_ client: any NodeCaller) -> Bool {
+    func trySendOnIdleConnection(_ client: any NodeRequestSender) -> Bool {
         while let connection = self.idle.popLast() {
             guard connection.tcp.isOpen else { continue }
             connection.sendRequest(of: client)
@@ -101,14 +101,14 @@ final class NodeConnectionPool {
         return false
     }
 
-    private func connect(for client: any NodeCaller) {
+    private func connect(for client: any NodeRequestSender) {
         self.connecting += 1
         self.loop.connect(port: self.port) { result in
             self.connecting -= 1
             switch result {
             case .success(let tcp):
                 let connection = NodeConnection(self, tcp)
-                self.all[ObjectIdentifier(connection)] = connection
+                self.connections[ObjectIdentifier(connection)] = connection
                 connection.sendRequest(of: client)
             case .failure(let error) where error.isOutOfSockets:
                 self.region.dispatchOnExistingConnection(client)
@@ -116,14 +116,14 @@ final class NodeConnectionPool {
                 // Nothing was sent, so it is safe to retry on another node.
                 self.setHealth(.down)
                 if !client.isRoutingHealthCheck { self.region.retries += 1 }
-                self.region.dispatch(client)
+                self.region.dispatchRequest(of: client)
             }
         }
     }
 
     /// Gives a free connection the next queued request, or returns it to the idle list.
     func release(_ connection: NodeConnection) {
-        if self.region.isInRotation(self), let client = self.region.dequeue() {
+        if self.region.isInRotation(self), let client = self.region.dequeueRequest() {
             connection.sendRequest(of: client)
         } else {
             self.idle.append(connection)
@@ -143,27 +143,27 @@ final class NodeConnectionPool {
     }
 
     /// Resumes the next long response after this connection's response has completed or failed.
-    func finishResponse(on connection: NodeConnection) {
+    func resumeNextLongResponse(after connection: NodeConnection) {
         guard let index = self.longResponses.firstIndex(where: { $0 === connection }) else { return }
         self.longResponses.remove(at: index)
         for next in self.longResponses.prefix(self.limits.longResponsesMax) { next.tcp.resumeReading() }
     }
 
-    func removeConnection(_ connection: NodeConnection, failing client: (any NodeCaller)?) {
-        self.all[ObjectIdentifier(connection)] = nil
+    func removeConnection(_ connection: NodeConnection, failing client: (any NodeRequestSender)?) {
+        self.connections[ObjectIdentifier(connection)] = nil
         self.idle.removeAll { $0 === connection }
-        self.finishResponse(on: connection)
+        self.resumeNextLongResponse(after: connection)
         if let client { self.failLostRequest(of: client) }
         // A queued request may be waiting for the freed slot.
-        if let next = self.region.dequeue() { self.region.dispatch(next) }
+        if let next = self.region.dequeueRequest() { self.region.dispatchRequest(of: next) }
     }
 
     /// Fails a request that the node may have received.
-    func failLostRequest(of client: any NodeCaller) {
+    func failLostRequest(of client: any NodeRequestSender) {
         if !client.isRoutingHealthCheck { self.region.failures += 1 }
         client.handleLostNode(self.name)
         // The process may be gone, which a check finds out within a turn.
-        self.checkNow()
+        self.checkHealthNow()
     }
 
     /// Closes the connections that were not used since the last sweep.
@@ -178,7 +178,7 @@ final class NodeConnectionPool {
 
     // MARK: Health
 
-    func checkNow() { self.check?.checkNow() }
+    func checkHealthNow() { self.check?.checkNow() }
 
     /// Sends new requests to other nodes for `span`, so that this node can stop without failing
     /// any.
@@ -187,8 +187,8 @@ final class NodeConnectionPool {
     func drain(for span: UInt64) {
         self.drainTimer?.cancel()
         self.drainTimer =
-            span == 0 ? nil : self.loop.timer(afterNanoseconds: span) { self.drain(for: 0) }
-        self.region.redistribute()
+            span == 0 ? nil : self.loop.startTimer(afterNanoseconds: span) { self.drain(for: 0) }
+        self.region.updateNodeRotation()
     }
 
     private func setHealth(_ health: Health) {
@@ -196,11 +196,11 @@ final class NodeConnectionPool {
         self.health = health
         if health == .down {
             // Closing the connections fails their requests in flight with 500.
-            for connection in self.all.values { connection.tcp.abort() }
+            for connection in self.connections.values { connection.tcp.abort() }
             self.idle.removeAll()
             self.channel.abort()
         }
-        self.region.redistribute()
+        self.region.updateNodeRotation()
     }
 }
 
@@ -209,7 +209,7 @@ final class NodeConnection {
     private unowned let pool: NodeConnectionPool
     let tcp: TCPConnection
     private var parser = ResponseParser(limits: .forResponses)
-    private var client: (any NodeCaller)?
+    private var client: (any NodeRequestSender)?
     /// Whether the connection was used since the pool's last sweep.
     var wasUsed = true
 
@@ -221,7 +221,7 @@ final class NodeConnection {
         tcp.onClose = { _ in self.handleClose() }
     }
 
-    func sendRequest(of client: any NodeCaller) {
+    func sendRequest(of client: any NodeRequestSender) {
         // The client may have disconnected while this connection was being opened.
         guard client.shouldExecute else { return self.pool.release(self) }
         self.client = client
@@ -239,7 +239,7 @@ final class NodeConnection {
             guard let response = try self.parser.next(isHeadResponse: isHead) else {
                 return self.pool.throttleIfLongResponse(on: self, bytes: self.parser.bytes.count)
             }
-            self.pool.finishResponse(on: self)
+            self.pool.resumeNextLongResponse(after: self)
             self.client = nil
             let keepsAlive = response.keepsAlive && self.parser.isIdle
             // Released first, so that the client's next request can take this connection.

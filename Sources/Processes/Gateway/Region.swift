@@ -19,12 +19,12 @@ final class Region {
     ///
     /// Entries before `waitingHead` are nil, because a retained connection counts against the
     /// request memory limit.
-    private var waiting: [(any NodeCaller)?] = []
+    private var waiting: [(any NodeRequestSender)?] = []
     private var waitingHead = 0
     /// Requests that a silent endpoint delivers after the heal, the oldest first.
     ///
-    /// ``LateRequests`` bounds their number.
-    var held: [ClientConnection] = []
+    /// ``DelayedRequestSet`` bounds their number.
+    var heldRequests: [ClientConnection] = []
     @exclusivity(unchecked) private var roundRobinIndex = 0
     /// The best health of any usable node, down to `suspect`; nodes in worse health get no
     /// requests.
@@ -41,14 +41,14 @@ final class Region {
     private static let batchMax = 32
 
     @exclusivity(unchecked) var traffic: RegionTrafficCounts
-    @exclusivity(unchecked) var series = RequestSeries()
+    @exclusivity(unchecked) var series = RequestTimeSeries()
     /// Counters since startup of requests started, failed by the gateway, and retried.
     ///
     /// They exclude the global endpoint's health checks.
     @exclusivity(unchecked) var requests: UInt64 = 0
     var failures: UInt64 = 0
     var retries: UInt64 = 0
-    /// Requests dropped since the start because ``LateRequests`` was full.
+    /// Requests dropped since the start because ``DelayedRequestSet`` was full.
     var lateRequestsDropped: UInt64 = 0
 
     init(
@@ -60,7 +60,7 @@ final class Region {
         self.nameBytes = Array(configuration.name.utf8)
         self.port = configuration.port
         self.faults = configuration.faults
-        self.operations = Set(gateway.operations.all.map { RequestNames.operation(of: $0[...]) })
+        self.operations = Set(gateway.operations.all.map { RequestNameParser.operationName(inTarget: $0[...]) })
         self.limits = gateway.limits
         self.loop = loop
         self.activity = RegionActivity(idleAfter: gateway.limits.idleAfter, now: loop.now)
@@ -78,7 +78,7 @@ final class Region {
             return known ?? NodeConnectionPool(node, of: self, loop, self.limits)
         }
         for pool in self.nodes where !before.contains(where: { $0 === pool }) { pool.start() }
-        self.redistribute()
+        self.updateNodeRotation()
         for pool in before where !self.nodes.contains(where: { $0 === pool }) {
             pool.stop()
             self.removedNodes.append(pool)
@@ -97,7 +97,7 @@ final class Region {
     }
 
     /// Sends a client's request to the next node in turn, or queues it when all are busy.
-    func dispatch(_ client: any NodeCaller) {
+    func dispatchRequest(of client: any NodeRequestSender) {
         guard client.shouldExecute else { return }
         for _ in self.nodes {
             self.roundRobinIndex = (self.roundRobinIndex + 1) % self.nodes.count
@@ -106,13 +106,13 @@ final class Region {
         }
         // Just after startup the nodes' health is unknown, so the request waits.
         guard self.bestHealth != nil || self.nodes.contains(where: { $0.health == .unknown }) else {
-            return self.fail(client, reason: "No node in \(self.name) responds.")
+            return self.failRequest(of: client, reason: "No node in \(self.name) responds.")
         }
-        self.enqueue(client)
+        self.enqueueRequest(of: client)
     }
 
     /// Sends a request over the channel of its leader or of the next node; false if that fails.
-    func sendOnChannel(_ client: ClientConnection, preferring leader: Int?) -> Bool {
+    func trySendMultiplexed(_ client: ClientConnection, preferring leader: Int?) -> Bool {
         if let leader, self.isInRotation(self.nodes[leader]), self.nodes[leader].channel.send(client) {
             return true
         }
@@ -131,45 +131,45 @@ final class Region {
 
     func recordLeaderHint(_ hint: LeaderHint) {
         guard let node = self.nodes.firstIndex(where: { $0.name == hint.node }) else { return }
-        self.leaders.record(hint, node: node)
+        self.leaders.recordHint(hint, node: node)
     }
 
     /// Counts a client's request; the first one after an idle period refreshes the nodes' health.
     func countRequest(at now: UInt64) {
         self.requests += 1
-        if self.activity.isIdle(now: now) { for node in self.nodes { node.checkNow() } }
+        if self.activity.isIdle(now: now) { for node in self.nodes { node.checkHealthNow() } }
         self.activity.lastRequestAt = now
     }
 
     /// Sends or queues a request for an existing connection, because the gateway is out of sockets.
-    func dispatchOnExistingConnection(_ client: any NodeCaller) {
+    func dispatchOnExistingConnection(_ client: any NodeRequestSender) {
         let nodes = self.nodes.filter(self.isInRotation)
         guard !nodes.contains(where: { $0.trySendOnIdleConnection(client) }) else { return }
         // Connections that are being opened count as busy too.
-        guard nodes.allSatisfy({ $0.busyConnections == 0 }) else { return self.enqueue(client) }
+        guard nodes.allSatisfy({ $0.busyConnections == 0 }) else { return self.enqueueRequest(of: client) }
         // No connection will become free, so the queued requests fail as well.
-        for client in [client] + self.dequeueAll() {
-            self.fail(
-                client,
+        for client in [client] + self.dequeueAllRequests() {
+            self.failRequest(
+                of: client,
                 reason: "The gateway cannot open a socket: use fewer connections, or raise 'ulimit -n'."
             )
         }
     }
 
-    private func enqueue(_ client: any NodeCaller) {
+    private func enqueueRequest(of client: any NodeRequestSender) {
         guard self.waiting.count - self.waitingHead < self.limits.waitingRequestsMax else {
-            return self.fail(client, reason: "\(self.name) has too many requests in flight.")
+            return self.failRequest(of: client, reason: "\(self.name) has too many requests in flight.")
         }
         self.waiting.append(client)
     }
 
-    private func fail(_ client: any NodeCaller, reason: String) {
+    private func failRequest(of client: any NodeRequestSender, reason: String) {
         if !client.isRoutingHealthCheck { self.failures += 1 }
         client.fail(with: .unavailable(reason))
     }
 
     /// Removes and returns the oldest queued request that still has to be sent.
-    func dequeue() -> (any NodeCaller)? {
+    func dequeueRequest() -> (any NodeRequestSender)? {
         while self.waitingHead < self.waiting.count {
             let client = self.waiting[self.waitingHead].take()
             self.waitingHead += 1
@@ -187,14 +187,14 @@ final class Region {
 
     /// Recomputes the rotation after a node's state changes, and dispatches or fails the queued
     /// requests.
-    func redistribute() {
+    func updateNodeRotation() {
         self.usesDrainingNodes = !self.nodes.contains {
             !$0.isDraining && ($0.health == .healthy || $0.health == .partial)
         }
         self.bestHealth = [.healthy, .partial, .suspect].first { health in
             self.nodes.contains { $0.health == health && (self.usesDrainingNodes || !$0.isDraining) }
         }
-        for client in self.dequeueAll() { self.dispatch(client) }
+        for client in self.dequeueAllRequests() { self.dispatchRequest(of: client) }
         self.releaseHeldRequests()
     }
 
@@ -203,14 +203,14 @@ final class Region {
     /// A node that has just resumed may be a deposed leader, which would fail them.
     func releaseHeldRequests() {
         guard !self.faults.isSilent, self.bestHealth == .healthy || self.bestHealth == .partial else { return }
-        let held = self.held
-        self.held = []
+        let held = self.heldRequests
+        self.heldRequests = []
         for client in held { client.applyEndpointFaults(in: self) }
     }
 
-    private func dequeueAll() -> [any NodeCaller] {
-        var clients: [any NodeCaller] = []
-        while let client = self.dequeue() { clients.append(client) }
+    private func dequeueAllRequests() -> [any NodeRequestSender] {
+        var clients: [any NodeRequestSender] = []
+        while let client = self.dequeueRequest() { clients.append(client) }
         return clients
     }
 }

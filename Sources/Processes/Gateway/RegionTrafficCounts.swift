@@ -27,13 +27,13 @@ struct RegionTrafficCounts {
     /// Service errors (5xx, throttling), rejections by a fault, and clients that disconnected
     /// without a response.
     var errors: UInt64 = 0
-    private enum Kind { case read, write, statement }
+    private enum OperationCategory { case read, write, statement }
     /// Searching so few targets costs less than copying and hashing one.
-    private let kinds: [(target: [UInt8], kind: Kind)]
+    private let kinds: [(target: [UInt8], kind: OperationCategory)]
 
     init(_ kinds: OperationKinds) {
         let writes = kinds.writes.map {
-            ($0, kinds.statements.contains($0) ? Kind.statement : .write)
+            ($0, kinds.statements.contains($0) ? OperationCategory.statement : .write)
         }
         self.kinds = (kinds.reads.map { ($0, .read) } + writes).sorted { $0.0.count < $1.0.count }
     }
@@ -61,7 +61,7 @@ struct RegionTrafficCounts {
             }
         }
         guard let kind = index.map({ self.kinds[$0].kind }) else { return }
-        if kind == .read || kind == .statement && Self.isSelect(body) {
+        if kind == .read || kind == .statement && Self.isSelectStatement(body) {
             self.reads += 1
         } else {
             self.writes += 1
@@ -70,7 +70,7 @@ struct RegionTrafficCounts {
 
     /// Whether the first statement is a SELECT; a request's statements either all read or all
     /// write.
-    private static func isSelect(_ body: ArraySlice<UInt8>) -> Bool {
+    private static func isSelectStatement(_ body: ArraySlice<UInt8>) -> Bool {
         let name = Array("\"Statement\"".utf8)
         guard let index = body.indices.first(where: { body[$0...].starts(with: name) }) else {
             return false

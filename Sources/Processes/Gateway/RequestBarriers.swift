@@ -7,7 +7,7 @@ import HTTP
 /// A request waits before the recorder sees it, so the history does not count the wait as latency.
 /// Each client has at most one request here, so the limit on clients also bounds the queue.
 final class RequestBarriers {
-    private struct Waiting {
+    private struct BlockedRequest {
         var number: UInt64
         var client: ClientConnection
         var resume: () -> Void
@@ -22,7 +22,7 @@ final class RequestBarriers {
     private var owner = ""
     private var expiry: LoopTimer?
     private var barriers: [GatewayAPI.Barrier] = []
-    private var waiting: [ObjectIdentifier: Waiting] = [:]
+    private var waiting: [ObjectIdentifier: BlockedRequest] = [:]
     private var count: UInt64 = 0
     private var countByRegion: [String: UInt64] = [:]
 
@@ -31,7 +31,7 @@ final class RequestBarriers {
     /// Counts a client's request, and returns whether it waits.
     ///
     /// `resume` is called when a waiting request is released, unless its client has disconnected.
-    func hold(_ client: ClientConnection, for region: Region, resume: @escaping () -> Void) -> Bool
+    func blockIfAtBarrier(_ client: ClientConnection, for region: Region, resume: @escaping () -> Void) -> Bool
     {
         guard let request = client.request, request.method == .post else { return false }
         let kinds = client.gateway.configuration.operations
@@ -39,24 +39,24 @@ final class RequestBarriers {
         guard kinds.reads.contains(target) || kinds.writes.contains(target) else { return false }
         self.count += 1
         self.countByRegion[region.name, default: 0] += 1
-        guard self.isHeld(self.count) else { return false }
+        guard self.isBlocked(requestNumber: self.count) else { return false }
         if self.waiting.count >= client.gateway.limits.clientsMax {
             self.waiting = self.waiting.filter { $0.value.client.isWaiting }
         }
-        let entry = Waiting(number: self.count, client: client, resume: resume)
+        let entry = BlockedRequest(number: self.count, client: client, resume: resume)
         self.waiting[ObjectIdentifier(client)] = entry
         return true
     }
 
     /// Whether the client's request waits here, where no endpoint fault has reached it yet.
-    func holds(_ client: ClientConnection) -> Bool { self.waiting[ObjectIdentifier(client)] != nil }
+    func isBlocking(client: ClientConnection) -> Bool { self.waiting[ObjectIdentifier(client)] != nil }
 
-    private func isHeld(_ number: UInt64) -> Bool {
+    private func isBlocked(requestNumber number: UInt64) -> Bool {
         self.barriers.contains { $0.request == number || $0.holdsLater && $0.request < number }
     }
 
     /// Serves `GatewayAPI.setBarriers`.
-    func set(_ request: GatewayAPI.Barriers) throws(APIError) -> GatewayAPI.BarrierStatus {
+    func setBarriers(_ request: GatewayAPI.Barriers) throws(APIError) -> GatewayAPI.BarrierStatus {
         guard request.barriers.count <= Self.barriersMax else {
             throw APIError(400, "at most \(Self.barriersMax) barriers are allowed")
         }
@@ -68,7 +68,7 @@ final class RequestBarriers {
         } else if !self.isCounting || self.owner != request.owner {
             throw APIError(409, "the gateway has lost its count: it restarted, or the run stalled")
         }
-        self.replace(with: request.barriers)
+        self.replaceBarriers(with: request.barriers)
         return .init {
             $0.requests = self.count
             $0.busiest = self.countByRegion.max { ($0.value, $1.key) < ($1.value, $0.key) }?.key
@@ -76,13 +76,13 @@ final class RequestBarriers {
     }
 
     /// Replaces the barriers, and releases the requests that none of them holds, oldest first.
-    private func replace(with barriers: [GatewayAPI.Barrier]) {
+    private func replaceBarriers(with barriers: [GatewayAPI.Barrier]) {
         (self.barriers, self.isCounting) = (barriers, !barriers.isEmpty)
         self.expiry.take()?.cancel()
         if self.isCounting {
-            self.expiry = self.loop.timer(afterNanoseconds: Self.lease) { self.replace(with: []) }
+            self.expiry = self.loop.startTimer(afterNanoseconds: Self.lease) { self.replaceBarriers(with: []) }
         }
-        let released = self.waiting.values.filter { !self.isHeld($0.number) }
+        let released = self.waiting.values.filter { !self.isBlocked(requestNumber: $0.number) }
         for request in released.sorted(by: { $0.number < $1.number }) {
             self.waiting[ObjectIdentifier(request.client)] = nil
             if request.client.isWaiting { request.resume() }

@@ -57,21 +57,21 @@ final class RequestLog {
         self.slots.deallocate()
     }
 
-    private static func position(of number: UInt64) -> Int { Int(number % UInt64(self.capacity)) }
+    private static func ringIndex(of number: UInt64) -> Int { Int(number % UInt64(self.capacity)) }
 
     // MARK: Writing
 
-    /// Adds a request; `target` and `body` are ranges of `bytes`.
-    func add(
+    /// Adds a request; `target` and `storedBody` are ranges of `bytes`.
+    func appendRequest(
         target: Range<Int>,
         body: Range<Int>,
         in bytes: [UInt8],
-        _ region: Region,
-        _ outcome: Outcome
+        region: Region,
+        outcome: Outcome
     ) {
         precondition(max(target.upperBound, body.upperBound) <= bytes.count)
         self.latest += 1
-        let position = Self.position(of: self.latest)
+        let position = Self.ringIndex(of: self.latest)
         let slot = self.slots + position * Self.slotBytes
         let targetCount = min(target.count, Self.targetBytes)
         bytes.withUnsafeBufferPointer { buffer in
@@ -97,8 +97,8 @@ final class RequestLog {
     }
 
     /// Adds an error response and a fault to the latest request.
-    func annotate(errorBody: ArraySlice<UInt8>, fault: FaultLabel?) {
-        let position = Self.position(of: self.latest)
+    func annotateLatest(errorBody: ArraySlice<UInt8>, fault: FaultLabel?) {
+        let position = Self.ringIndex(of: self.latest)
         // The type is the first member, as in {"__type":"NAMESPACE#NAME",…
         let parts = errorBody.prefix(160).split(separator: UInt8(ascii: "\""), maxSplits: 4)
         let isError = parts.count == 5 && parts[1].elementsEqual("__type".utf8)
@@ -110,7 +110,7 @@ final class RequestLog {
     // MARK: Reading
 
     /// Returns the newest requests after the cursor that are in the region and mention the table.
-    func page(_ query: RequestLogQuery, now: UInt64) -> GatewayAPI.RawRequests {
+    func readPage(_ query: RequestLogQuery, now: UInt64) -> GatewayAPI.RawRequests {
         // A cursor beyond the end comes from before a restart.
         let cursor = query.after.flatMap { $0 <= self.latest ? $0 : nil } ?? 0
         let floor = max(cursor, self.latest - min(self.latest, UInt64(Self.capacity)))
@@ -118,10 +118,10 @@ final class RequestLog {
         let (table, wall) = (query.table.map { Array($0.utf8) }, readClock(CLOCK_REALTIME))
         var (number, found) = (self.latest, [UInt64]())
         while number > floor, found.count < limit {
-            let position = Self.position(of: number)
+            let position = Self.ringIndex(of: number)
             if query.region ?? self.entries[position].region.name
                 == self.entries[position].region.name,
-                table.map({ Self.contains(name: $0, self.body(at: position)) }) ?? true
+                table.map({ Self.containsWholeWord($0, in: self.storedBody(at: position)) }) ?? true
             {
                 found.append(number)
             }
@@ -131,12 +131,12 @@ final class RequestLog {
             ($0.page.next, $0.page.missed, $0.page.epoch) = (
                 self.latest, number - cursor, self.epoch
             )
-            $0.page.requests = found.reversed().map { self.request($0, now: now, wall: wall) }
+            $0.page.requests = found.reversed().map { self.makeLoggedRequest($0, now: now, wall: wall) }
             $0.bodies = found.reversed().map(self.rawBody)
         }
     }
 
-    private func body(at position: Int) -> UnsafeBufferPointer<UInt8> {
+    private func storedBody(at position: Int) -> UnsafeBufferPointer<UInt8> {
         UnsafeBufferPointer(
             start: self.slots + position * Self.slotBytes + Self.targetBytes,
             count: min(self.entries[position].bodyCount, Self.bodyBytes)
@@ -144,8 +144,8 @@ final class RequestLog {
     }
 
     /// Whether a name occurs in a body other than as part of a longer word.
-    private static func contains(name: [UInt8], _ body: UnsafeBufferPointer<UInt8>) -> Bool {
-        func isWord(at index: Int) -> Bool {
+    private static func containsWholeWord(_ name: [UInt8], in body: UnsafeBufferPointer<UInt8>) -> Bool {
+        func isWordCharacter(at index: Int) -> Bool {
             body.indices.contains(index)
                 && (isalnum(Int32(body[index])) != 0 || body[index] == UInt8(ascii: "-")
                     || body[index] == UInt8(ascii: "_"))
@@ -156,8 +156,8 @@ final class RequestLog {
             let found = memchr(base + start, Int32(first), body.count - name.count - start + 1)
         {
             start = UnsafeRawPointer(found) - UnsafeRawPointer(base)
-            if memcmp(found, name, name.count) == 0, !isWord(at: start - 1),
-                !isWord(at: start + name.count)
+            if memcmp(found, name, name.count) == 0, !isWordCharacter(at: start - 1),
+                !isWordCharacter(at: start + name.count)
             {
                 return true
             }
@@ -166,8 +166,8 @@ final class RequestLog {
         return false
     }
 
-    private func request(_ number: UInt64, now: UInt64, wall: UInt64) -> LoggedRequest {
-        let position = Self.position(of: number)
+    private func makeLoggedRequest(_ number: UInt64, now: UInt64, wall: UInt64) -> LoggedRequest {
+        let position = Self.ringIndex(of: number)
         let entry = self.entries[position]
         let note = entry.hasNote ? self.notes[position] : nil
         let slot = self.slots + position * Self.slotBytes
@@ -175,7 +175,7 @@ final class RequestLog {
         return LoggedRequest {
             let outcome = entry.outcome
             ($0.seq, $0.atMs) = (number, (wall &- (now - outcome.startedAt)) / 1_000_000)
-            ($0.region, $0.operation) = (entry.region.name, RequestNames.operation(of: target))
+            ($0.region, $0.operation) = (entry.region.name, RequestNameParser.operationName(inTarget: target))
             ($0.status, $0.error) = (outcome.status, note?.error)
             $0.latencyUs = (outcome.endedAt - outcome.startedAt) / 1_000
             ($0.fault, $0.effect) = (note?.fault?.id, note?.fault?.effect)
@@ -183,8 +183,8 @@ final class RequestLog {
     }
 
     private func rawBody(_ number: UInt64) -> GatewayAPI.RawBody {
-        let position = Self.position(of: number)
-        let body = self.body(at: position)
+        let position = Self.ringIndex(of: number)
+        let body = self.storedBody(at: position)
         let isComplete = self.entries[position].bodyCount == body.count
         return .init {
             $0.head = String(decoding: body.prefix(isComplete ? .max : Self.headBytes), as: UTF8.self)

@@ -54,7 +54,7 @@ final class ServiceRelay {
 
     /// Returns the signing name of the relayed service that a request is for, or nil if there is
     /// none.
-    static func service(of request: HTTPRequest, _ bytes: [UInt8]) -> String? {
+    static func serviceName(of request: HTTPRequest, bytes: [UInt8]) -> String? {
         // Fast path: a DynamoDB request pays only for this branch.
         if !request.operation.isEmpty, bytes[request.operation.lowerBound] == UInt8(ascii: "D") {
             // Application Auto Scaling executes this DynamoDB operation.
@@ -95,7 +95,7 @@ final class ServiceRelay {
         guard self.inFlight < self.limits.serviceCallsMax else {
             return client.fail(with: .unavailable("Too many \(service) requests are in flight."))
         }
-        guard let call = RelayedCall(request, bytes) else {
+        guard let call = ForwardedServiceRequest(request, bytes) else {
             return client.fail(with: .rejected(status: 400, message: "The request body cannot be decompressed."))
         }
         guard call.body.count <= self.limits.serviceCallBytesMax else {
@@ -107,10 +107,10 @@ final class ServiceRelay {
             ("path", call.path), ("query", call.query), ("target", call.target),
         ]
         let query = parts.map { $0 + "=" + PercentCoding.encoded($1) }.joined(separator: "&")
-        let builder = HTTPRequestBuilder.control("POST", "/v1/service?" + query, host: "127.0.0.1")
-        let (bytes, timeout) = (builder.bytes(body: call.body), self.limits.serviceCallTimeout)
+        let builder = HTTPRequestBuilder.controlRequest("POST", "/v1/service?" + query, host: "127.0.0.1")
+        let (bytes, timeout) = (builder.serialize(body: call.body), self.limits.serviceCallTimeout)
         self.inFlight += 1
-        self.loop.exchange(bytes, port: self.port, timeout: timeout, limits: .forResponses) {
+        self.loop.sendHTTPRequest(bytes, port: self.port, timeout: timeout, limits: .forResponses) {
             self.inFlight -= 1
             guard case .success(let response) = $0 else {
                 return client.fail(with: .unavailable("The cluster's supervisor does not respond."))

@@ -8,14 +8,14 @@ final class TracedRequest {
 
     /// Returns nil if the request is not sampled or is not a DynamoDB operation.
     init?(_ request: HTTPRequest, _ bytes: [UInt8], region: String, _ tracer: Tracer, at: UInt64) {
-        guard let parent = tracer.parent(by: TraceHeader(among: bytes[request.headers])),
-            let operation = Span.operation(target: bytes[request.operation])
+        guard let parent = tracer.sampledParent(from: TraceHeader(among: bytes[request.headers])),
+            let operation = Span.operationName(fromTarget: bytes[request.operation])
         else { return nil }
         self.tracer = tracer
-        self.span = tracer.begin("DynamoDB." + operation, .server, under: parent, at: at)
-        self.span.set("db.system.name", "aws.dynamodb")
-        self.span.set("db.operation.name", operation)
-        self.span.set("cloud.region", region)
+        self.span = tracer.startSpan("DynamoDB." + operation, kind: .server, under: parent, at: at)
+        self.span.setAttribute("db.system.name", "aws.dynamodb")
+        self.span.setAttribute("db.operation.name", operation)
+        self.span.setAttribute("cloud.region", region)
     }
 
     /// Records that the request goes to a node, and returns the header line that propagates the
@@ -27,13 +27,13 @@ final class TracedRequest {
 
     func recordDrop(at now: UInt64) { self.span.addEvent("dropped by a fault", at: now) }
 
-    func end(status: Int, body: ArraySlice<UInt8>, at now: UInt64) {
+    func endSpan(status: Int, body: ArraySlice<UInt8>, at now: UInt64) {
         self.span.recordResponse(status: status, body: body)
-        self.tracer.end(self.span, at: now)
+        self.tracer.endSpan(self.span, at: now)
     }
 
     func endWithoutResponse(at now: UInt64) {
         self.span.failure = "the connection closed before a response"
-        self.tracer.end(self.span, at: now)
+        self.tracer.endSpan(self.span, at: now)
     }
 }

@@ -10,7 +10,7 @@ public protocol TrafficRecorder: AnyObject {
     /// Adds a human-readable line, such as a fault or a heal, to the history.
     ///
     /// Returns false for an unknown kind.
-    func annotate(kind: String, text: String, at time: UInt64?) -> Bool
+    func annotateHistory(kind: String, text: String, at time: UInt64?) -> Bool
 
     var status: GatewayAPI.History { get }
 
@@ -69,7 +69,7 @@ public struct RecordableRequest {
     /// Attaches the history record and passes the request to the region's endpoint.
     public func forward(recordedAs record: (any RequestRecord)? = nil) {
         self.client.record = record
-        self.client.enterEndpoint(of: self.region)
+        self.client.passToRegionEndpoint(of: self.region)
     }
 
     /// Responds that the region is unavailable.

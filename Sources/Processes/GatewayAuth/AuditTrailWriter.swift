@@ -17,9 +17,9 @@ final class AuditTrailWriter {
     private var size: Int
     private var openedAt: UInt64
     /// Records that wait for the turn's end.
-    private var pending = 0
+    private var pendingCount = 0
     /// The records lost to write failures since the gateway started.
-    private var lost = 0
+    private var lostCount = 0
     private var unauthenticatedOmitted = 0
     private var unauthenticated = (second: UInt64(0), count: 0)
     private var failure: String?
@@ -35,13 +35,13 @@ final class AuditTrailWriter {
     init(_ path: String, on loop: EventLoop) throws(LoopError) {
         self.path = path
         self.loop = loop
-        self.file = try Self.open(path)
+        self.file = try Self.openFile(path)
         self.size = self.file.size
         self.openedAt = loop.now
     }
 
     /// Opens the file, creating it for its owner only because it contains item keys.
-    private static func open(_ path: String) throws(LoopError) -> AppendFile {
+    private static func openFile(_ path: String) throws(LoopError) -> AppendFile {
         let made = Glibc.open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
         if made >= 0 { close(made) }
         return try AppendFile(path, emptied: false)
@@ -59,8 +59,8 @@ final class AuditTrailWriter {
     }
 
     func write(_ event: AuditEvent, response: ObservedResponse?) {
-        let line = event.record(
-            id: Self.newID(),
+        let line = event.makeTrailRecord(
+            id: Self.makeEventID(),
             status: response?.status,
             body: response?.body ?? [],
             requestID: String(decoding: response?.requestID ?? [], as: UTF8.self)
@@ -68,22 +68,22 @@ final class AuditTrailWriter {
         self.rotateIfDue()
         self.file.append { $0 += line + [0x0A] }
         self.size += line.count + 1
-        self.pending += 1
+        self.pendingCount += 1
     }
 
     func flush() {
-        guard self.pending > 0 else { return }
+        guard self.pendingCount > 0 else { return }
         self.file.flush()
         if let failure = self.file.failure {
-            self.lost += self.pending
-            self.fail(failure)
+            self.lostCount += self.pendingCount
+            self.recordWriteFailure(failure)
         }
-        self.pending = 0
+        self.pendingCount = 0
     }
 
     var status: GatewayAPI.AuthStatus.Trail {
         .init {
-            ($0.lost, $0.strangersLeftOut) = (self.lost, self.unauthenticatedOmitted)
+            ($0.lost, $0.strangersLeftOut) = (self.lostCount, self.unauthenticatedOmitted)
             $0.failure = self.failure
         }
     }
@@ -98,20 +98,20 @@ final class AuditTrailWriter {
         if isFull { rename(self.path, self.path + ".1") }
         self.size = 0
         do throws(LoopError) {
-            self.file = try Self.open(self.path)
+            self.file = try Self.openFile(self.path)
             self.size = self.file.size
         } catch {
-            self.fail(error)
+            self.recordWriteFailure(error)
         }
     }
 
-    private func fail(_ error: LoopError) {
-        if error.description != self.failure { log("the audit trail: \(error.description)") }
+    private func recordWriteFailure(_ error: LoopError) {
+        if error.description != self.failure { logToStandardError("the audit trail: \(error.description)") }
         self.failure = error.description
     }
 
     /// A UUID of version 4.
-    private static func newID() -> String {
+    private static func makeEventID() -> String {
         let high = UInt64.random(in: 0 ... .max) & ~0xF000 | 0x4000
         let low = UInt64.random(in: 0 ... .max) >> 2 | 1 << 63
         return ResourceID(high: high, low: low).text

@@ -17,13 +17,13 @@ public final class IAMAuthenticator: GatewayAuthenticator {
     private let settings: SecuritySettings
     /// Whether any setting needs requests to be checked; optional TLS alone does not.
     private let inspectsRequests: Bool
-    private let keys: KeysFile
+    private let keys: AccessKeysFile
     private let tables: TableAccessCache
     private let trail: AuditTrailWriter?
     private let explainer: PolicyExplainService
-    @exclusivity(unchecked) private var headers = HeaderLines()
+    @exclusivity(unchecked) private var headers = HTTPHeaderIndex()
     @exclusivity(unchecked) private var verifier = SignatureVerifier()
-    @exclusivity(unchecked) private var shortlists = PolicyMatchCache()
+    @exclusivity(unchecked) private var policyMatches = PolicyMatchCache()
 
     /// Throws if the audit trail cannot be opened.
     public init(
@@ -36,7 +36,7 @@ public final class IAMAuthenticator: GatewayAuthenticator {
         self.inspectsRequests =
             settings.signatures == .checked || settings.policies == .enforced
             || settings.audit != .off || settings.tls == .required
-        self.keys = KeysFile(keysFile, on: loop)
+        self.keys = AccessKeysFile(keysFile, on: loop)
         self.tables = TableAccessCache(on: loop)
         self.trail = settings.audit == .off ? nil : try AuditTrailWriter(auditFile, on: loop)
         self.explainer = PolicyExplainService(
@@ -46,17 +46,17 @@ public final class IAMAuthenticator: GatewayAuthenticator {
         )
     }
 
-    public func authenticate(_ candidate: AuthCandidate) {
+    public func authenticate(_ candidate: PendingAuthRequest) {
         guard self.inspectsRequests, !candidate.isHealthCheck else { return candidate.allow() }
-        self.headers.read(candidate.request, candidate.bytes)
+        self.headers.indexHeaders(of: candidate.request, in: candidate.bytes)
         let now = WallTime(nanoseconds: readClock(CLOCK_REALTIME))
         guard self.settings.tls != .required || candidate.isSecure || self.isFromAtollTool(candidate) else {
             let error = ServiceError.notSecure
             return self.rejectUnauthenticated(candidate, type: error.kind.typeName, message: error.message, now: now)
         }
-        let caller: Caller
+        let caller: RequestCaller
         do throws(SignatureError) {
-            caller = try self.caller(of: candidate, now: now)
+            caller = try self.identifyCaller(of: candidate, now: now)
         } catch {
             return self.rejectUnauthenticated(candidate, type: error.typeName, message: error.message, now: now)
         }
@@ -64,10 +64,10 @@ public final class IAMAuthenticator: GatewayAuthenticator {
             return candidate.allow()
         }
         if case .atoll = caller, candidate.isRoutingHealthCheck { return candidate.allow() }
-        if case .holder(let holder) = caller, self.allowsWithoutDecoding(candidate, of: holder.identity) {
+        if case .holder(let holder) = caller, self.isAllowedByFastPath(candidate, of: holder.identity) {
             return candidate.allow()
         }
-        self.authorize(IdentifiedRequest(candidate, of: caller, self.requestContext(for: candidate, now: now)))
+        self.authorize(RequestWithCaller(candidate, of: caller, self.requestContext(for: candidate, now: now)))
     }
 
     // MARK: Authentication
@@ -75,36 +75,36 @@ public final class IAMAuthenticator: GatewayAuthenticator {
     /// Whether the request comes from an Atoll command that the cluster's user runs.
     ///
     /// It needs no signature, because that user can read the keys anyway.
-    private func isFromAtollTool(_ candidate: AuthCandidate) -> Bool {
-        self.headers.value(HTTPRequestBuilder.toolHeader, in: candidate.bytes) != nil
+    private func isFromAtollTool(_ candidate: PendingAuthRequest) -> Bool {
+        self.headers.valueRange(of: HTTPRequestBuilder.toolHeader, in: candidate.bytes) != nil
             && candidate.isFromLocalOwner
     }
 
-    private func caller(of candidate: AuthCandidate, now: WallTime) throws(SignatureError) -> Caller {
+    private func identifyCaller(of candidate: PendingAuthRequest, now: WallTime) throws(SignatureError) -> RequestCaller {
         if self.isFromAtollTool(candidate) { return .atoll }
         guard self.settings.signatures == .checked else { return .unknown }
         guard let sent = candidate.chunked else {
             return try self.verifySignature(of: candidate.request, bytes: candidate.bytes, for: candidate, now: now)
         }
-        self.headers.read(sent.request, sent.bytes)
-        defer { self.headers.read(candidate.request, candidate.bytes) }
+        self.headers.indexHeaders(of: sent.request, in: sent.bytes)
+        defer { self.headers.indexHeaders(of: candidate.request, in: candidate.bytes) }
         return try self.verifySignature(of: sent.request, bytes: sent.bytes, for: candidate, now: now)
     }
 
     private func verifySignature(
         of request: HTTPRequest,
         bytes: [UInt8],
-        for candidate: AuthCandidate,
+        for candidate: PendingAuthRequest,
         now: WallTime
-    ) throws(SignatureError) -> Caller {
+    ) throws(SignatureError) -> RequestCaller {
         let claim = try SignatureClaim(request, bytes, self.headers)
         let terms = SignatureRequirements(
             region: candidate.signingRegion,
             service: candidate.signingName,
             maxClockSkew: self.settings.clockDifference
         )
-        try claim.check(terms, now: now)
-        guard let holder = self.keys.holder(of: claim.keyID) else { throw .unknownKey }
+        try claim.checkRequirements(terms, now: now)
+        guard let holder = self.keys.credential(forKeyID: claim.keyID) else { throw .unknownKey }
         try self.verifier.verify(
             claim,
             by: holder.secret,
@@ -116,10 +116,10 @@ public final class IAMAuthenticator: GatewayAuthenticator {
         return .holder(holder)
     }
 
-    private func rejectUnauthenticated(_ candidate: AuthCandidate, type: String, message: String, now: WallTime) {
+    private func rejectUnauthenticated(_ candidate: PendingAuthRequest, type: String, message: String, now: WallTime) {
         if let trail = self.trail, trail.reserveUnauthenticatedRecord() {
-            let identified = IdentifiedRequest(candidate, of: .unknown, self.requestContext(for: candidate, now: now))
-            let event = identified.auditEvent(nil)
+            let identified = RequestWithCaller(candidate, of: .unknown, self.requestContext(for: candidate, now: now))
+            let event = identified.makeAuditEvent(nil)
             candidate.observeResponse { trail.write(event, response: $0) }
         }
         let body: JSONValue = [
@@ -128,9 +128,9 @@ public final class IAMAuthenticator: GatewayAuthenticator {
         candidate.reject(status: 400, type: type, body: body.serialized())
     }
 
-    private func requestContext(for candidate: AuthCandidate, now: WallTime) -> RequestOrigin {
+    private func requestContext(for candidate: PendingAuthRequest, now: WallTime) -> RequestOrigin {
         let bytes = candidate.bytes
-        let agent = self.headers.value("user-agent", in: bytes).map {
+        let agent = self.headers.valueRange(of: "user-agent", in: bytes).map {
             String(decoding: bytes[$0].prefix(1_024), as: UTF8.self)
         }
         return RequestOrigin(
@@ -146,65 +146,65 @@ public final class IAMAuthenticator: GatewayAuthenticator {
     /// Whether the fast path allows an item request without decoding it.
     ///
     /// It covers most item requests, unless all requests are audited.
-    private func allowsWithoutDecoding(_ candidate: AuthCandidate, of identity: Identity) -> Bool {
+    private func isAllowedByFastPath(_ candidate: PendingAuthRequest, of identity: Identity) -> Bool {
         let (request, bytes) = (candidate.request, candidate.bytes)
         guard self.settings.policies == .enforced, self.settings.audit != .all,
             candidate.service == nil, request.method == .post, request.path.count == 1,
             request.contentEncoding.isEmpty,
-            let operation = OperationRegistry.operation(target: bytes[request.operation]),
-            let glance = FastPathAuthorizer(operation, body: request.body, in: bytes, region: candidate.region),
-            let table = self.tables.cached(glance.locator, in: candidate.regions)
+            let operation = OperationRegistry.findOperation(target: bytes[request.operation]),
+            let authorizer = FastPathAuthorizer(operation, body: request.body, in: bytes, region: candidate.region),
+            let table = self.tables.cachedMetadata(authorizer.locator, in: candidate.regions)
         else { return false }
-        return glance.allows(identity, table, self.shortlists)
+        return authorizer.allows(identity, on: table, cache: self.policyMatches)
     }
 
-    private func authorize(_ identified: IdentifiedRequest) {
-        let isEnforced = self.policySubject(of: identified) != nil
-        guard isEnforced || self.isAudited(identified) else { return self.auditAndFinish(identified) }
+    private func authorize(_ identified: RequestWithCaller) {
+        let isEnforced = self.principalToAuthorize(for: identified) != nil
+        guard isEnforced || self.isAudited(identified) else { return self.auditThenAllowOrReject(identified) }
         let call: AuthorizationRequest
         do throws(ServiceError) {
-            call = try identified.decodeCall()
+            call = try identified.decodeForAuthorization()
         } catch {
-            return self.auditAndFinish(identified, rejection: isEnforced ? error : nil)
+            return self.auditThenAllowOrReject(identified, rejection: isEnforced ? error : nil)
         }
         let regions = identified.candidate.regions
-        if let tables = call.tables({ self.tables.cached($0, in: regions) }) {
+        if let tables = call.resolveTableMetadata({ self.tables.cachedMetadata($0, in: regions) }) {
             return self.enforcePolicies(on: identified, using: RequestAuthorizer(call, tables: tables, identified.context))
         }
-        self.tables.lookUp(call.tableLocators, in: regions) { tables, isKnown in
+        self.tables.lookUpTables(call.tableLocators, in: regions) { tables, isKnown in
             let evaluation = RequestAuthorizer(call, tables: tables, identified.context)
             guard isKnown || !isEnforced else {
-                return self.auditAndFinish(identified, evaluation, rejection: .policyUnavailable)
+                return self.auditThenAllowOrReject(identified, authorizer: evaluation, rejection: .policyUnavailable)
             }
             self.enforcePolicies(on: identified, using: evaluation)
         }
     }
 
-    private func enforcePolicies(on identified: IdentifiedRequest, using evaluation: RequestAuthorizer) {
-        guard let identity = self.policySubject(of: identified)?.identity,
-            let rejection = evaluation.rejection(of: identity, &self.shortlists)
-        else { return self.auditAndFinish(identified, evaluation) }
+    private func enforcePolicies(on identified: RequestWithCaller, using evaluation: RequestAuthorizer) {
+        guard let identity = self.principalToAuthorize(for: identified)?.identity,
+            let rejection = evaluation.denialError(for: identity, cache: &self.policyMatches)
+        else { return self.auditThenAllowOrReject(identified, authorizer: evaluation) }
         if rejection.kind == .accessDenied { self.explainer.recordDenial(evaluation, of: identity) }
-        self.auditAndFinish(identified, evaluation, rejection: rejection)
+        self.auditThenAllowOrReject(identified, authorizer: evaluation, rejection: rejection)
     }
 
     /// Returns the caller whose policies apply, or nil if none are enforced.
-    private func policySubject(of identified: IdentifiedRequest) -> KeyHolder? {
+    private func principalToAuthorize(for identified: RequestWithCaller) -> AccessKeyCredential? {
         guard self.settings.policies == .enforced, case .holder(let holder) = identified.caller else {
             return nil
         }
         return holder
     }
 
-    private func isAudited(_ identified: IdentifiedRequest) -> Bool {
+    private func isAudited(_ identified: RequestWithCaller) -> Bool {
         self.settings.audit == .all || self.settings.audit == .control && !identified.isDataOperation
     }
 
-    private func auditAndFinish(_ identified: IdentifiedRequest, _ evaluation: RequestAuthorizer? = nil, rejection: ServiceError? = nil) {
+    private func auditThenAllowOrReject(_ identified: RequestWithCaller, authorizer evaluation: RequestAuthorizer? = nil, rejection: ServiceError? = nil) {
         let isAudited = self.isAudited(identified)
         let changesTables = rejection == nil && identified.mayChangeTables
         if isAudited || changesTables {
-            let event = isAudited ? identified.auditEvent(evaluation) : nil
+            let event = isAudited ? identified.makeAuditEvent(evaluation) : nil
             identified.candidate.observeResponse { [tables, trail] response in
                 // Invalidate before the response is sent, so that the client's next request sees
                 // its change.
@@ -219,19 +219,19 @@ public final class IAMAuthenticator: GatewayAuthenticator {
     // MARK: The gateway's calls
 
     public func reloadKeys() -> GatewayAPI.AuthStatus {
-        self.keys.refresh()
+        self.keys.reloadIfChanged()
         return .init { ($0.keysFault, $0.trail) = (self.keys.loadError, self.trail?.status) }
     }
 
-    public func explain(
+    public func explainPolicyDecision(
         _ request: GatewayAPI.AuthRequest,
-        _ regions: RegionDirectory,
-        _ reply: RouteReply<GatewayAPI.Explanation>
+        regions: RegionDirectory,
+        reply: RouteReply<GatewayAPI.Explanation>
     ) throws(APIError) {
-        try self.explainer.explain(request, regions, reply)
+        try self.explainer.explainDecision(request, regions: regions, reply: reply)
     }
 
-    public func flush() { self.trail?.flush() }
+    public func flushAuditRecords() { self.trail?.flush() }
 
     public func close() {
         self.keys.close()
@@ -251,7 +251,7 @@ extension ServiceError {
     )
 }
 
-func log(_ text: String) {
+func logToStandardError(_ text: String) {
     let line = Array("atoll gateway: \(text)\n".utf8)
     _ = write(STDERR_FILENO, line, line.count)
 }

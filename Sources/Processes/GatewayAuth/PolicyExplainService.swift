@@ -10,14 +10,14 @@ import Topology
 
 /// Serves `atoll policy explain`, for the latest denial or for a hypothetical request.
 final class PolicyExplainService {
-    private let keys: KeysFile
+    private let keys: AccessKeysFile
     private let tables: TableAccessCache
     /// Whether a hypothetical request is assumed to use TLS.
     private let isSecure: Bool
     /// The latest denial, with the policies and table metadata of that time.
     private var latestDenial: (hearing: RequestAuthorizer, identity: Identity)?
 
-    init(keys: KeysFile, tables: TableAccessCache, isSecure: Bool) {
+    init(keys: AccessKeysFile, tables: TableAccessCache, isSecure: Bool) {
         self.isSecure = isSecure
         self.keys = keys
         self.tables = tables
@@ -25,23 +25,23 @@ final class PolicyExplainService {
 
     func recordDenial(_ denied: RequestAuthorizer, of identity: Identity) { self.latestDenial = (denied, identity) }
 
-    func explain(
+    func explainDecision(
         _ request: GatewayAPI.AuthRequest,
-        _ regions: RegionDirectory,
-        _ reply: RouteReply<GatewayAPI.Explanation>
+        regions: RegionDirectory,
+        reply: RouteReply<GatewayAPI.Explanation>
     ) throws(APIError) {
         guard let name = request.as else {
             guard let (evaluation, identity) = self.latestDenial else {
                 throw APIError(400, "no policy has denied a request since the gateway started")
             }
-            return reply.send(converting: evaluation.explanation(for: identity))
+            return reply.send(converting: evaluation.explainDecision(for: identity))
         }
         guard let identity = self.keys.keyring.identity(named: name) else {
             throw APIError(400, "there is no user, role or key \(name)")
         }
         let wanted = request.operation ?? ""
         guard let operation = OperationRegistry.all.first(where: { $0.name == wanted }) else {
-            let hint = Suggestion.suffix(
+            let hint = SpellingSuggestion.didYouMeanSuffix(
                 for: wanted,
                 among: OperationRegistry.all.map(\.name),
                 otherwise: ""
@@ -62,7 +62,7 @@ final class PolicyExplainService {
                 "the request is rejected before policy evaluation: \(error.message)"
             )
         }
-        self.tables.lookUp(call.tableLocators, in: regions) { tables, isKnown in
+        self.tables.lookUpTables(call.tableLocators, in: regions) { tables, isKnown in
             guard isKnown else {
                 return reply.fail(APIError(503, "no node of the table's region is responding"))
             }
@@ -74,7 +74,7 @@ final class PolicyExplainService {
                 isSecure: self.isSecure
             )
             let evaluation = RequestAuthorizer(call, tables: tables, circumstances)
-            var explanation = evaluation.explanation(for: identity)
+            var explanation = evaluation.explainDecision(for: identity)
             // A condition on the key of a missing table sees no values, so `ForAllValues` passes.
             if case let missing = evaluation.missingTables, !missing.isEmpty {
                 explanation["allowed"] = false

@@ -11,7 +11,7 @@ import JSON
 final class TableAccessCache {
     private struct Entry {
         /// The table's metadata, or nil if the table does not exist.
-        var facts: TableAccessMetadata?
+        var metadata: TableAccessMetadata?
         var catalogVersion: UInt64
         var fetchedAt: UInt64
         var epoch: UInt64
@@ -20,14 +20,14 @@ final class TableAccessCache {
     /// Identifies a fetch.
     ///
     /// The epoch keeps a lookup after a change from sharing a fetch that began before it.
-    private struct Lookup: Hashable {
+    private struct FetchKey: Hashable {
         var location: RegionalTableLocator
         var epoch: UInt64
     }
 
     private let loop: EventLoop
     @exclusivity(unchecked) private var entries: [RegionalTableLocator: Entry] = [:]
-    private var waiting: [Lookup: [(_ facts: TableAccessMetadata?, _ isKnown: Bool) -> Void]] = [:]
+    private var waiting: [FetchKey: [(_ metadata: TableAccessMetadata?, _ isKnown: Bool) -> Void]] = [:]
     /// Counts the calls that may have changed a table.
     @exclusivity(unchecked) private var epoch: UInt64 = 0
 
@@ -45,85 +45,85 @@ final class TableAccessCache {
     /// Passes each table's metadata to `done`, at once if all are cached.
     ///
     /// `isKnown` is false if any table is neither cached nor could be fetched.
-    func lookUp(
+    func lookUpTables(
         _ locations: [RegionalTableLocator?],
         in regions: RegionDirectory,
         _ done: @escaping (_ tables: [TableAccessMetadata?], _ isKnown: Bool) -> Void
     ) {
-        let tables = locations.map { $0.flatMap { self.cached($0, in: regions) } }
+        let tables = locations.map { $0.flatMap { self.cachedMetadata($0, in: regions) } }
         guard locations.indices.contains(where: { locations[$0] != nil && tables[$0] == nil }) else {
             return done(tables, true)
         }
-        self.fetchMissing(tables, from: 0, of: locations, regions, done)
+        self.fetchMissingTables(tables, from: 0, of: locations, in: regions, done: done)
     }
 
     /// Fetches the uncached tables one at a time, because a batch may name a hundred.
-    private func fetchMissing(
+    private func fetchMissingTables(
         _ tables: [TableAccessMetadata?],
         from start: Int,
         of locations: [RegionalTableLocator?],
-        _ regions: RegionDirectory,
-        _ done: @escaping ([TableAccessMetadata?], Bool) -> Void
+        in regions: RegionDirectory,
+        done: @escaping ([TableAccessMetadata?], Bool) -> Void
     ) {
         let lacking = locations.indices.dropFirst(start).first { index in
             locations[index] != nil && tables[index] == nil
                 && !locations[..<index].contains(locations[index])
         }
         guard let lacking, let location = locations[lacking] else { return done(tables, true) }
-        self.fetch(location, in: regions) { facts, isKnown in
+        self.fetchMetadata(location, in: regions) { metadata, isKnown in
             guard isKnown else { return done(tables, false) }
-            let tables = locations.indices.map { locations[$0] == location ? facts : tables[$0] }
-            self.fetchMissing(tables, from: lacking + 1, of: locations, regions, done)
+            let tables = locations.indices.map { locations[$0] == location ? metadata : tables[$0] }
+            self.fetchMissingTables(tables, from: lacking + 1, of: locations, in: regions, done: done)
         }
     }
 
     /// Returns a table's metadata if it is fresh enough.
     ///
     /// A table's absence is never fresh, because it may be created with a policy at any time.
-    func cached(_ location: RegionalTableLocator, in regions: RegionDirectory) -> TableAccessMetadata? {
-        guard let entry = self.entries[location], entry.epoch == self.epoch, entry.facts != nil else {
+    func cachedMetadata(_ location: RegionalTableLocator, in regions: RegionDirectory) -> TableAccessMetadata? {
+        guard let entry = self.entries[location], entry.epoch == self.epoch, entry.metadata != nil else {
             return nil
         }
         let age = self.loop.now - entry.fetchedAt
-        guard age > Self.freshFor else { return entry.facts }
+        guard age > Self.freshFor else { return entry.metadata }
         guard age <= 2 * Self.freshFor else { return nil }
-        if self.waiting[Lookup(location: location, epoch: self.epoch)] == nil {
-            self.fetch(location, in: regions) { _, _ in }
+        if self.waiting[FetchKey(location: location, epoch: self.epoch)] == nil {
+            self.fetchMetadata(location, in: regions) { _, _ in }
         }
-        return entry.facts
+        return entry.metadata
     }
 
-    private func fetch(
+    private func fetchMetadata(
         _ location: RegionalTableLocator,
         in regions: RegionDirectory,
         _ done: @escaping (TableAccessMetadata?, Bool) -> Void
     ) {
         // A request may name an unknown region; a node will reject it.
         guard regions.names.contains(location.region) else { return done(nil, true) }
-        let (lookup, fetchedAt) = (Lookup(location: location, epoch: self.epoch), self.loop.now)
+        let (lookup, fetchedAt) = (FetchKey(location: location, epoch: self.epoch), self.loop.now)
         self.waiting[lookup, default: []].append(done)
         guard self.waiting[lookup]?.count == 1 else { return }
         TableAccessQuery.send(for: location, to: regions.nodePorts(of: location.region), on: self.loop) {
             response in
-            let entry = self.store(response, of: lookup, fetchedAt: fetchedAt)
+            let entry = self.storeResponse(response, of: lookup, fetchedAt: fetchedAt)
             for done in self.waiting.removeValue(forKey: lookup) ?? [] {
-                done(entry?.facts, entry != nil)
+                done(entry?.metadata, entry != nil)
             }
         }
     }
 
-    private func store(_ response: TableAccessQuery.Response?, of lookup: Lookup, fetchedAt: UInt64) -> Entry? {
+    private func storeResponse(_ response: TableAccessQuery.Response?, of lookup: FetchKey, fetchedAt: UInt64) -> Entry? {
         let former = self.entries[lookup.location]
         guard former != nil || response != nil else { return nil }
-        var entry = former ?? Entry(facts: nil, catalogVersion: 0, fetchedAt: 0, epoch: 0)
+        var entry = former ?? Entry(metadata: nil, catalogVersion: 0, fetchedAt: 0, epoch: 0)
         guard fetchedAt >= entry.fetchedAt else { return entry }
         // A node that lags, or has lost its disk, must not take a policy away.
         if let response, response.leads || response.catalogVersion >= entry.catalogVersion {
-            entry.facts = TableAccessMetadata(JSONValue(encoding: response.table), region: lookup.location.region)
+            entry.metadata = TableAccessMetadata(JSONValue(encoding: response.table), region: lookup.location.region)
             entry.catalogVersion = response.catalogVersion
         }
         // Names of tables that do not exist must not evict real entries.
-        guard former != nil || entry.facts != nil else { return entry }
+        guard former != nil || entry.metadata != nil else { return entry }
         // Renew the entry even without a response, or every request would wait for silent nodes
         // again.
         (entry.fetchedAt, entry.epoch) = (fetchedAt, lookup.epoch)

@@ -38,11 +38,11 @@ final class TableAccessQuery {
             }
             $0.stream = location.stream.map { String($0.prefix(64)) }
         }
-        let target = NodeAPI.access.encode(wanted).target
-        let request = HTTPRequestBuilder.control("GET", target, host: "127.0.0.1")
+        let target = NodeAPI.access.encodeRequest(wanted).target
+        let request = HTTPRequestBuilder.controlRequest("GET", target, host: "127.0.0.1")
         let query = TableAccessQuery(pendingCount: ports.count, done)
         for port in ports {
-            loop.exchange(request.bytes(), port: port, timeout: self.timeout) {
+            loop.sendHTTPRequest(request.serialize(), port: port, timeout: self.timeout) {
                 query.handleResponse(try? $0.get().json?.decoded())
             }
         }

@@ -59,49 +59,49 @@ final class ApplyLog {
     var failure: String? { self.file.failure?.description }
 
     /// Adds the lines of one turn.
-    func append(_ records: [ApplyRecord], now: UInt64, _ node: borrowing Node) {
+    func appendApplies(_ records: [AppliedWriteRecord], now: UInt64, node: borrowing Node) {
         guard self.file.failure == nil else { return }
         // Nothing refers back to names once a line is written.
-        var names = HistoryNames(regions: self.header.regions)
-        let nodeName = names.node(self.node)
+        var names = HistoryStringTable(regions: self.header.regions)
+        let nodeName = names.internNode(self.node)
         for record in records {
-            self.completeDeletion(TTLDeletion(key: record.key, timestamp: record.timestamp), now: now)
-            let application = ApplyEvent(
+            self.completeTTLDeletion(TTLDeletion(key: record.key, timestamp: record.timestamp), now: now)
+            let application = ReplicaApplyEvent(
                 node: nodeName,
                 region: self.region,
                 partition: record.initialPartition.number,
                 sequence: record.index,
-                key: names.key(
-                    Self.keyText(record.key, node.reporter.keySchema(of: record.partition)),
+                key: names.internKey(
+                    Self.formatKey(record.key, schema: node.reporter.keySchema(of: record.partition)),
                     table: record.table
                 ),
-                write: record.write.map { .write(names.write($0)) } ?? .unknown,
+                write: record.write.map { .write(names.internWrite($0)) } ?? .unknown,
                 isDelete: record.isDelete,
                 timestamp: HistoryTimestamp(record.timestamp),
                 decision: ApplyDecision(record.decision),
-                against: record.previousTimestamp.map { HistoryTimestamp($0) },
+                comparedWith: record.previousTimestamp.map { HistoryTimestamp($0) },
                 time: now
             )
-            self.writer.append(.apply(application), names)
+            self.writer.appendEvent(.apply(application), names: names)
         }
         self.flush()
     }
 
     /// Adds the changes that trigger functions accepted.
-    func append(_ records: [DeliveryRecord], now: UInt64, _ node: borrowing Node) {
+    func appendDeliveries(_ records: [TriggerDeliveryRecord], now: UInt64, node: borrowing Node) {
         guard self.file.failure == nil else { return }
-        var names = HistoryNames(regions: self.header.regions)
-        let nodeName = names.node(self.node)
+        var names = HistoryStringTable(regions: self.header.regions)
+        let nodeName = names.internNode(self.node)
         for record in records {
-            let key = Self.keyText(record.key, node.reporter.keySchema(of: record.partition))
+            let key = Self.formatKey(record.key, schema: node.reporter.keySchema(of: record.partition))
             let delivery = TriggerDeliveryEvent(
                 of: HistoryTimestamp(record.timestamp),
-                key: names.key(key, table: record.table),
+                key: names.internKey(key, table: record.table),
                 node: nodeName,
                 region: self.region,
                 time: now
             )
-            self.writer.append(.delivery(delivery), names)
+            self.writer.appendEvent(.delivery(delivery), names: names)
         }
         self.flush()
     }
@@ -109,20 +109,20 @@ final class ApplyLog {
     /// Adds TTL deletions as operations.
     ///
     /// No client requested them, and the checker needs to know why an item is gone.
-    func append(_ records: [SweepRecord], now: UInt64, _ node: borrowing Node) {
+    func appendTTLDeletions(_ records: [TTLDeletionRecord], now: UInt64, node: borrowing Node) {
         guard self.file.failure == nil, !records.isEmpty else { return }
         for record in records {
             guard let table = node.reporter.tableName(of: record.partition) else { continue }
-            var names = HistoryNames(regions: self.header.regions)
+            var names = HistoryStringTable(regions: self.header.regions)
             // Other nodes and the gateway count their operations from 1.
             let number = XXHash64.hash(record.key.bytes, seed: record.timestamp.time) | 1 << 63
             let write = "expired-\(record.timestamp.time)-\(record.timestamp.region.rank)"
-            let key = names.key(
-                Self.keyText(record.key.bytes, node.reporter.keySchema(of: record.partition)),
+            let key = names.internKey(
+                Self.formatKey(record.key.bytes, schema: node.reporter.keySchema(of: record.partition)),
                 table: table
             )
-            let found = record.write.map { names.write($0) }
-            self.writer.append(
+            let found = record.writeID.map { names.internWrite($0) }
+            self.writer.appendEvent(
                 .invoke(
                     Invocation(
                         id: number,
@@ -130,12 +130,12 @@ final class ApplyLog {
                         region: self.region,
                         operation: .delete,
                         key: key,
-                        write: names.write(Array(write.utf8)),
+                        write: names.internWrite(Array(write.utf8)),
                         condition: found.map { .previous($0) } ?? .none,
                         time: now
                     )
                 ),
-                names
+                names: names
             )
             // Dropping entries is safe: the checker treats an operation without a completion as
             // unknown.
@@ -146,13 +146,13 @@ final class ApplyLog {
         self.flush()
     }
 
-    private func completeDeletion(_ deletion: TTLDeletion, now: UInt64) {
+    private func completeTTLDeletion(_ deletion: TTLDeletion, now: UInt64) {
         guard !self.pendingDeletions.isEmpty, let number = self.pendingDeletions.removeValue(forKey: deletion) else {
             return
         }
         var completion = Completion(id: number, time: now)
         completion.timestamp = HistoryTimestamp(deletion.timestamp)
-        self.writer.append(.ok(completion), HistoryNames(regions: self.header.regions))
+        self.writer.appendEvent(.ok(completion), names: HistoryStringTable(regions: self.header.regions))
     }
 
     /// Adds the current items of the node's replicas as their final states.
@@ -160,40 +160,40 @@ final class ApplyLog {
         for location in node.reporter.hostedPartitions {
             try store.scan(
                 .item,
-                from: PartitionKeys.prefix(location.partition),
-                to: PartitionKeys.end(location.partition),
+                from: PartitionStoreKeys.prefix(location.partition),
+                to: PartitionStoreKeys.upperBound(of: location.partition),
                 reverse: false
             ) { key, value in
                 guard let record = try? ItemRecord(value) else { return true }
                 let bytes = Array(UnsafeRawBufferPointer(rebasing: key[8...]))
-                self.append(record, key: bytes, location)
+                self.appendFinalState(of: record, key: bytes, in: location)
                 return self.file.failure == nil
             }
         }
         self.flush()
     }
 
-    private func append(_ record: ItemRecord, key: [UInt8], _ location: HostedPartition) {
-        var names = HistoryNames(regions: self.header.regions)
-        let state = FinalState(
-            node: names.node(self.node),
+    private func appendFinalState(of record: ItemRecord, key: [UInt8], in location: HostedPartition) {
+        var names = HistoryStringTable(regions: self.header.regions)
+        let state = FinalReplicaState(
+            node: names.internNode(self.node),
             region: self.region,
-            key: names.key(Self.keyText(key, location.schema), table: location.table),
-            write: record.item?.writeID.map { .write(names.write($0)) } ?? .unknown,
+            key: names.internKey(Self.formatKey(key, schema: location.schema), table: location.table),
+            write: record.item?.writeID.map { .write(names.internWrite($0)) } ?? .unknown,
             timestamp: HistoryTimestamp(record.timestamp),
             isDelete: record.isTombstone
         )
-        self.writer.append(.final(state), names)
+        self.writer.appendEvent(.final(state), names: names)
         if self.writer.pendingBytes > AppendFile.bytesMax { self.flush() }
     }
 
     /// Formats a key as ``ItemKey/text(_:)`` does, or as hex bytes if its table is gone.
-    private static func keyText(_ key: [UInt8], _ schema: KeySchema?) -> String {
+    private static func formatKey(_ key: [UInt8], schema: KeySchema?) -> String {
         let key = ItemKey(trusted: key)
         guard let schema else {
             return key.bytes.map { String($0, radix: 16) }.joined(separator: ".")
         }
-        return key.text(schema)
+        return key.formatted(schema: schema)
     }
 
     private func flush() {
@@ -208,7 +208,7 @@ extension HistoryTimestamp {
 }
 
 extension ApplyDecision {
-    fileprivate init(_ decision: ApplyRecord.Decision) {
+    fileprivate init(_ decision: AppliedWriteRecord.Decision) {
         switch decision {
         case .applied: self = .applied
         case .older: self = .older

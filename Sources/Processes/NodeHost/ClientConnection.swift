@@ -13,7 +13,7 @@ struct PendingRequest {
     /// When the request's last bytes were read.
     var arrivedAt: UInt64 = 0
     /// The effect that the response confirms in a header.
-    var confirmed: RequestEffect?
+    var confirmedEffect: RequestEffect?
 }
 
 /// A client's connection, or one slot of a ``GatewayChannel``.
@@ -23,7 +23,7 @@ final class ClientConnection {
     let connection: TCPConnection
     /// Buffers the request in flight and any pipelined requests.
     @exclusivity(unchecked) var parser = RequestParser()
-    @exclusivity(unchecked) var pace: ConnectionActivity
+    @exclusivity(unchecked) var activity: ConnectionActivity
     /// Whether a request is waiting for its response.
     @exclusivity(unchecked) var isBusy = false
     /// The request in flight, or the last completed one.
@@ -33,7 +33,7 @@ final class ClientConnection {
     /// The table ARNs of the last request that was decoded.
     @exclusivity(unchecked) var arns = TableARNs()
     /// The key under which the decoded request is counted, or nil if it is not a DynamoDB request.
-    @exclusivity(unchecked) var subject: RequestLedger.Subject?
+    @exclusivity(unchecked) var subject: RequestMetricsRecorder.TrackedRequest?
     /// Whether a caller further up the stack is processing this connection's requests.
     @exclusivity(unchecked) var isAdvancing = false
     /// Whether the connection closes after the current request, which was its last or was
@@ -46,7 +46,7 @@ final class ClientConnection {
     /// The target and body of a slot's request.
     @exclusivity(unchecked) var frame: [UInt8] = []
     /// The encoded `LeaderHint` for a slot's response.
-    @exclusivity(unchecked) var hint: [UInt8] = []
+    @exclusivity(unchecked) var leaderHint: [UInt8] = []
 
     /// The bytes that the ranges of the current request index.
     var bytes: [UInt8] { self.slot == nil ? self.parser.bytes : self.frame }
@@ -54,7 +54,7 @@ final class ClientConnection {
     init(_ connection: TCPConnection, slot: Int? = nil, now: UInt64) {
         self.connection = connection
         self.slot = slot
-        self.pace = ConnectionActivity(now: now)
+        self.activity = ConnectionActivity(now: now)
     }
 
     /// Whether the connection is idle and its unsent responses leave room for another request.
@@ -72,9 +72,9 @@ final class ClientConnection {
     func writeResponse(status: Int, _ write: (inout [UInt8]) -> Void) {
         self.isBusy = false
         if let slot = self.slot {
-            self.hint.withUnsafeBytes { hint in
-                self.connection.append {
-                    ChannelFrame.append(
+            self.leaderHint.withUnsafeBytes { hint in
+                self.connection.appendOutput {
+                    MultiplexedFrame.append(
                         slot: slot,
                         code: status,
                         prefix: hint,
@@ -83,22 +83,22 @@ final class ClientConnection {
                     )
                 }
             }
-            if !self.hint.isEmpty { self.hint = [] }
+            if !self.leaderHint.isEmpty { self.leaderHint = [] }
             return
         }
-        self.connection.append(write)
+        self.connection.appendOutput(write)
         // The client may still be sending, and must receive the response anyway.
         if self.isLast { self.connection.closeGracefully() }
     }
 
     // MARK: Timeouts
 
-    func hasReadTimedOut(now: UInt64, _ timeout: HTTPClientTimeouts) -> Bool {
-        self.pace.isOverdue(self.parser.pendingBytes, now: now, timeout)
+    func hasReadTimedOut(now: UInt64, timeouts timeout: HTTPClientTimeouts) -> Bool {
+        self.activity.hasRequestTimedOut(bytes: self.parser.pendingBytes, now: now, timeouts: timeout)
     }
 
     /// Whether the connection has no request in flight and has been idle long enough to evict.
-    func isEvictable(now: UInt64, _ timeout: HTTPClientTimeouts) -> Bool {
-        !self.isBusy && !self.isChannel && self.pace.isIdle(now: now, timeout)
+    func isEvictable(now: UInt64, timeouts timeout: HTTPClientTimeouts) -> Bool {
+        !self.isBusy && !self.isChannel && self.activity.isIdle(now: now, timeout)
     }
 }

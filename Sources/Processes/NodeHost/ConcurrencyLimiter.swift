@@ -2,7 +2,7 @@ public import EventLoop
 
 /// Queues a node's invocations until their function has a free slot on this host.
 ///
-/// The ``TicketFolder`` owns the slots. A node holds one waiting ticket per function, for its
+/// The ``FileSemaphore`` owns the slots. A node holds one waiting ticket per function, for its
 /// oldest call, so nodes take turns and each serves its own calls in order. The core sees only a
 /// longer invocation, never a failed attempt.
 public final class ConcurrencyLimiter {
@@ -14,24 +14,24 @@ public final class ConcurrencyLimiter {
 
     private struct Queue {
         var waiters: [Waiter] = []
-        var ticket: TicketFolder.Ticket?
+        var ticket: FileSemaphore.Ticket?
     }
 
     private static let pollInterval: UInt64 = 5_000_000
     private static let renewalInterval: UInt64 = 250_000_000
 
     private let loop: EventLoop
-    private let folder: TicketFolder
+    private let folder: FileSemaphore
     /// False while the call's partition may have another leader.
     private let mayBegin: (UInt64) -> Bool
     private var queues: [String: Queue] = [:]
-    private var running: [UInt64: (function: String, ticket: TicketFolder.Ticket)] = [:]
+    private var running: [UInt64: (function: String, ticket: FileSemaphore.Ticket)] = [:]
     private var poll: LoopTimer?
     private var renewal: LoopTimer?
     /// A call that ends as it begins must not start the next one recursively.
     private var isAdvancing = false
 
-    public init(_ loop: EventLoop, _ folder: TicketFolder, mayBegin: @escaping (UInt64) -> Bool) {
+    public init(_ loop: EventLoop, _ folder: FileSemaphore, mayBegin: @escaping (UInt64) -> Bool) {
         (self.loop, self.folder, self.mayBegin) = (loop, folder, mayBegin)
     }
 
@@ -57,13 +57,13 @@ public final class ConcurrencyLimiter {
             }
             return
         }
-        self.folder.remove(ticket)
+        self.folder.removeTicket(ticket)
         self.startQueuedCalls()
     }
 
     /// Drops the queued calls and stops renewing slots, which expire while their functions finish.
     public func close() {
-        for ticket in self.queues.values.compactMap(\.ticket) { self.folder.remove(ticket) }
+        for ticket in self.queues.values.compactMap(\.ticket) { self.folder.removeTicket(ticket) }
         (self.queues, self.running) = ([:], [:])
         self.updateTimers()
     }
@@ -88,11 +88,11 @@ public final class ConcurrencyLimiter {
             own < queue.waiters[index].limit
         else {
             // A node that cannot invoke must not hold up the nodes behind it.
-            if let ticket = queue.ticket.take() { self.folder.remove(ticket) }
+            if let ticket = queue.ticket.take() { self.folder.removeTicket(ticket) }
             return nil
         }
-        var ticket = queue.ticket ?? self.folder.ticket(for: function)
-        guard self.folder.claim(&ticket, limit: queue.waiters[index].limit) else {
+        var ticket = queue.ticket ?? self.folder.makeTicket(for: function)
+        guard self.folder.tryAcquire(&ticket, limit: queue.waiters[index].limit) else {
             queue.ticket = ticket
             return nil
         }
@@ -105,7 +105,7 @@ public final class ConcurrencyLimiter {
     private func updateTimers() {
         self.updateTimer(&self.poll, every: Self.pollInterval, if: !self.queues.isEmpty) { $0.startQueuedCalls() }
         self.updateTimer(&self.renewal, every: Self.renewalInterval, if: !self.running.isEmpty) {
-            for (_, ticket) in $0.running.values { $0.folder.renew(ticket) }
+            for (_, ticket) in $0.running.values { $0.folder.renewLease(of: ticket) }
         }
     }
 
@@ -117,7 +117,7 @@ public final class ConcurrencyLimiter {
     ) {
         if !isNeeded { timer.take()?.cancel() }
         guard isNeeded, timer == nil else { return }
-        timer = self.loop.timer(afterNanoseconds: interval, everyNanoseconds: interval) {
+        timer = self.loop.startTimer(afterNanoseconds: interval, everyNanoseconds: interval) {
             [weak self] in if let self { work(self) }
         }
     }

@@ -23,11 +23,11 @@ extension LinkSettings {
     public init(_ link: NodeAPI.Link) throws(APIError) {
         let delays = 0...ControlLimits.delayMax / 1_000
         let losses = 0...UInt64(ControlLimits.lossPerMillionMax)
-        let bandwidth = try checked(link.bandwidth, "bandwidth", in: 0...UInt64(Int64.max))
+        let bandwidth = try validateRange(of: link.bandwidth, named: "bandwidth", in: 0...UInt64(Int64.max))
         self.init(
-            latency: .microseconds(try checked(link.latencyUs, "latencyUs", in: delays)),
-            jitter: .microseconds(try checked(link.jitterUs, "jitterUs", in: delays)),
-            lossPerMillion: UInt32(try checked(link.lossPpm, "lossPpm", in: losses)),
+            latency: .microseconds(try validateRange(of: link.latencyUs, named: "latencyUs", in: delays)),
+            jitter: .microseconds(try validateRange(of: link.jitterUs, named: "jitterUs", in: delays)),
+            lossPerMillion: UInt32(try validateRange(of: link.lossPpm, named: "lossPpm", in: losses)),
             bandwidth: bandwidth == 0 ? nil : bandwidth,
             isCut: link.cut ?? false
         )
@@ -39,16 +39,16 @@ extension ClockSettings {
         let offsetMax = Int64(ControlLimits.clockOffsetMax)
         let driftMax = ControlLimits.driftPPMMax
         self.init(
-            offsetNanoseconds: try checked(clock.offsetNs, "offsetNs", in: -offsetMax...offsetMax),
-            driftPPM: Int32(try checked(clock.driftPpm, "driftPpm", in: -driftMax...driftMax))
+            offsetNanoseconds: try validateRange(of: clock.offsetNs, named: "offsetNs", in: -offsetMax...offsetMax),
+            driftPPM: Int32(try validateRange(of: clock.driftPpm, named: "driftPpm", in: -driftMax...driftMax))
         )
     }
 }
 
 /// Returns a request's member, or zero if it is absent.
-func checked<Number: BinaryInteger>(
-    _ number: Number?,
-    _ name: String,
+func validateRange<Number: BinaryInteger>(
+    of number: Number?,
+    named name: String,
     in range: ClosedRange<Number>
 ) throws(APIError) -> Number {
     guard range.contains(number ?? 0) else {

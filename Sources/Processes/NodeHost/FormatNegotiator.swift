@@ -5,18 +5,18 @@ public import Primitives
 /// Entries and records are sent in their stored form. A receiver may therefore come to hold any
 /// format that the sender holds, and must record that in its data directory first.
 public struct FormatNegotiator {
-    public private(set) var own: Formats
+    public private(set) var own: FormatVersions
     /// Records a newer format in the data directory, and returns false on failure.
     private let persistFormat: (UInt16) -> Bool
 
-    public init(_ own: Formats = .own, persistFormat: @escaping (UInt16) -> Bool = { _ in true }) {
+    public init(_ own: FormatVersions = .own, persistFormat: @escaping (UInt16) -> Bool = { _ in true }) {
         self.own = own
         self.persistFormat = persistFormat
     }
 
     /// Adopts the peer's written format if it is newer, or returns the reason to reject its stream.
-    mutating func negotiate(with other: Formats) -> String? {
-        guard self.own.negotiated(with: other) != nil else {
+    mutating func negotiate(with other: FormatVersions) -> String? {
+        guard self.own.negotiatedVersion(with: other) != nil else {
             let age = other.newest > self.own.newest ? "a newer" : "an older"
             return "it is \(age) Atoll that \(other.text); this one \(self.own.text)"
         }

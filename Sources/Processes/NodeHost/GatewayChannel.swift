@@ -8,8 +8,8 @@ final class GatewayChannel {
     private static let outboundBytesMax = 1 << 30
 
     private let connection: TCPConnection
-    @exclusivity(unchecked) private var reader = ChannelReader(
-        payloadBytesMax: ChannelFrame.requestBodyBytesMax
+    @exclusivity(unchecked) private var reader = MultiplexedFrameReader(
+        payloadBytesMax: MultiplexedFrame.requestBodyBytesMax
     )
     @exclusivity(unchecked) private var slots: [ClientConnection] = []
 
@@ -20,10 +20,10 @@ final class GatewayChannel {
     }
 
     /// Passes on each complete request; returns false for a malformed frame or a busy slot.
-    func read(_ bytes: UnsafeRawBufferPointer, _ onRequest: (HTTPRequest, ClientConnection) -> Void)
+    func readRequests(from bytes: UnsafeRawBufferPointer, onRequest: (HTTPRequest, ClientConnection) -> Void)
         -> Bool
     {
-        self.reader.read(bytes) { frame in
+        self.reader.readFrames(bytes) { frame in
             while self.slots.count <= frame.slot {
                 self.slots.append(ClientConnection(self.connection, slot: self.slots.count, now: 0))
             }
@@ -36,7 +36,7 @@ final class GatewayChannel {
             var request = HTTPRequest()
             request.operation = 0..<frame.prefix.count
             request.body = frame.prefix.count..<client.frame.count
-            request.requestsVersions = frame.code & ChannelFrame.wantsVersions != 0
+            request.requestsVersions = frame.code & MultiplexedFrame.wantsVersions != 0
             onRequest(request, client)
             return true
         }

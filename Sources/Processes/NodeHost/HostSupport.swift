@@ -13,7 +13,7 @@ func log(_ text: String) {
 }
 
 /// Returns a seed that differs between processes, even if they start together.
-func processSeed() -> UInt64 {
+func makeRandomSeed() -> UInt64 {
     (readClock(CLOCK_REALTIME) % 1_000_000_000) << 20 ^ UInt64(getpid())
 }
 

@@ -21,7 +21,7 @@ final class InboundStream {
 
     var connection: TCPConnection { self.stream.tcp }
     var sender: NodeID? { self.reader.sender }
-    var formats: Formats? { self.reader.formats }
+    var formats: FormatVersions? { self.reader.formats }
 
     /// Adds received bytes; returns false if they are not encrypted with the cluster's key.
     func append(_ bytes: UnsafeRawBufferPointer) -> Bool {
@@ -34,12 +34,12 @@ final class InboundStream {
     func shrinkBuffer() { self.reader.shrinkBuffer() }
 
     /// Returns true exactly once, after the handshake has identified the sender.
-    func markIdentifiedOnce() -> Bool {
+    func markSenderIdentified() -> Bool {
         guard !self.isIdentified, self.sender != nil else { return false }
         self.isIdentified = true
         return true
     }
 
     /// Returns the next complete frame, or nil while more bytes are needed.
-    func next() throws(FrameError) -> ReceivedFrame? { try self.reader.next() }
+    func nextFrame() throws(FrameError) -> ReceivedFrame? { try self.reader.nextFrame() }
 }

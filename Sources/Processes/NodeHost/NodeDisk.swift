@@ -11,9 +11,9 @@ struct NodeDisk {
     let items: RocksStore?
     let files: JournalDirectory?
     private var path: String?
-    private var start: StartCounter?
+    private var startCounter: NodeStartCounter?
     /// The binary's formats, where `written` is the newest that the directory may hold.
-    private(set) var formats = Formats.own
+    private(set) var formats = FormatVersions.own
     /// Whether the item store has no flushed turn yet, and so does not prove that a journal must
     /// exist.
     private var isBlank = false
@@ -33,7 +33,7 @@ struct NodeDisk {
             path: path,
             identity: identity,
             create: create,
-            settings: .staggered(identity.node, keys: keys)
+            settings: .withJitteredMemtable(for: identity.node, keys: keys)
         )
         let files = try JournalDirectory(path, isSynced: isSynced)
         self.items = items
@@ -41,10 +41,10 @@ struct NodeDisk {
         var segments: any SegmentFiles = files
         if let keys { segments = EncryptedSegments(files, keys, isSynced: isSynced) }
         self.storage = try NodeStorage(segments, items, owner: identity.description)
-        self.isBlank = try items.flushedTurn() == 0
+        self.isBlank = try items.lastFlushedCommit() == 0
         self.path = path
-        try self.raiseFormat(to: self.formats.written)
-        if let lastStart { self.start = try StartCounter(path, last: lastStart) }
+        try self.raiseFormatVersion(to: self.formats.written)
+        if let lastStart { self.startCounter = try NodeStartCounter(path, last: lastStart) }
     }
 
     private init(storage: NodeStorage) {
@@ -59,9 +59,9 @@ struct NodeDisk {
     }
 
     /// Records that the directory may now hold data of `format`.
-    mutating func raiseFormat(to format: UInt16) throws(StoreError) {
+    mutating func raiseFormatVersion(to format: UInt16) throws(StoreError) {
         guard let path = self.path else { return self.formats.written = format }
-        self.formats.written = try StoreIdentity.raiseFormat(of: path, to: format)
+        self.formats.written = try StoreIdentity.raiseFormatVersion(of: path, to: format)
     }
 
     /// Makes the turn durable; see ``NodeStorage/commit(sync:)``.
@@ -80,10 +80,10 @@ struct NodeDisk {
     var bytesRead: UInt64 { self.items?.bytesRead ?? 0 }
 
     /// Retries a failed flush of the items; see ``RocksStore/resume()``.
-    func resume() { self.items?.resume() }
+    func retryFailedFlush() { self.items?.resumeAfterError() }
 
     /// Returns the space of deleted tables and of obsolete journal segments to the file system.
-    func reclaimSpace(among nodes: Int) {
+    func reclaimSpace(nodeCount nodes: Int) {
         guard let items = self.items else { return }
         items.reclaimSpace(among: nodes)
         self.storage.reclaimSpace(itemBytes: items.diskBytes)
@@ -96,6 +96,6 @@ struct NodeDisk {
         self.items?.close()
         self.files?.close()
         // If counting fails, the stop merely looks like a crash.
-        try? self.start?.increment()
+        try? self.startCounter?.increment()
     }
 }

@@ -24,17 +24,17 @@ public final class NodeHTTPServer {
 
     private let loop: EventLoop
     private let limits: NodeServerLimits
-    private let lanes: ClientAdmissionLanes
+    private let lanes: ClientAdmissionControl
     private var listener: TCPListener?
     @exclusivity(unchecked) private var writer: ResponseWriter
     /// The client of each request in flight, by the request's number.
-    @exclusivity(unchecked) private var pending = SlotTable<ClientConnection>()
+    @exclusivity(unchecked) private var pending = SlotMap<ClientConnection>()
     /// The pending requests that ask for a stale read.
     @exclusivity(unchecked) private var staleReads: [RequestID: (RequestEffect, RequestFilter)] =
         [:]
     /// The open client connections, oldest first.
     @exclusivity(unchecked) private var connections: [ClientConnection] = []
-    @exclusivity(unchecked) private var requests = RequestLedger()
+    @exclusivity(unchecked) private var requests = RequestMetricsRecorder()
     private let onOperation: (Operation, RequestID) -> Void
     private let onControl: (ControlRequest) -> Void
     private let endpoint: ServiceEndpoint
@@ -59,7 +59,7 @@ public final class NodeHTTPServer {
     ) {
         self.loop = loop
         self.limits = limits
-        self.lanes = ClientAdmissionLanes(loop, limits, bytesRead: bytesRead)
+        self.lanes = ClientAdmissionControl(loop, limits, bytesRead: bytesRead)
         self.writer = ResponseWriter(seed: seed)
         self.endpoint = endpoint
         self.reachability = reachability
@@ -73,7 +73,7 @@ public final class NodeHTTPServer {
     public func listen(port: UInt16) throws(LoopError) {
         self.listener = try self.loop.listen(port: port) { [unowned self] in self.accept($0) }
         let interval = self.limits.timeouts.sweepInterval
-        self.loop.timer(afterNanoseconds: interval, everyNanoseconds: interval) {
+        self.loop.startTimer(afterNanoseconds: interval, everyNanoseconds: interval) {
             [unowned self] in self.closeStalledClients()
         }
     }
@@ -86,12 +86,12 @@ public final class NodeHTTPServer {
         self.connections.append(client)
         connection.onRead = { [unowned self, unowned client] bytes in
             guard !client.isLast else { return }
-            client.pace.recordActivity(now: self.loop.now)
+            client.activity.recordActivity(now: self.loop.now)
             client.parser.append(bytes)
             self.readRequests(of: client)
         }
         connection.onDrain = { [unowned self, unowned client] in
-            client.pace.recordActivity(now: self.loop.now)
+            client.activity.recordActivity(now: self.loop.now)
             self.readRequests(of: client)
         }
         connection.onEnd = { [unowned self, unowned client] in
@@ -109,10 +109,10 @@ public final class NodeHTTPServer {
     private func evictIdleClient() -> Bool {
         let now = self.loop.now
         let evictable = self.connections.indices.filter {
-            self.connections[$0].isEvictable(now: now, self.limits.timeouts)
+            self.connections[$0].isEvictable(now: now, timeouts: self.limits.timeouts)
         }
         let quietest = evictable.min {
-            self.connections[$0].pace.seenAt < self.connections[$1].pace.seenAt
+            self.connections[$0].activity.seenAt < self.connections[$1].activity.seenAt
         }
         guard let quietest else { return false }
         self.connections.remove(at: quietest).connection.abort()
@@ -122,7 +122,7 @@ public final class NodeHTTPServer {
     /// Closes connections whose requests stay incomplete or whose responses stay unread.
     private func closeStalledClients() {
         let now = self.loop.now
-        for client in self.connections where client.hasReadTimedOut(now: now, self.limits.timeouts) {
+        for client in self.connections where client.hasReadTimedOut(now: now, timeouts: self.limits.timeouts) {
             client.connection.abort()
         }
         TCPConnection.abortSlowReaders(
@@ -139,17 +139,17 @@ public final class NodeHTTPServer {
         do throws(HTTPError) {
             while client.canStartRequest(self.limits) {
                 guard let request = try client.parser.next() else {
-                    client.pace.recordPartialRequest(bytes: client.parser.pendingBytes, now: self.loop.now)
-                    if client.parser.takeContinue() {
-                        client.connection.append { ResponseWriter.appendContinue(to: &$0) }
+                    client.activity.recordPartialRequest(bytes: client.parser.pendingBytes, now: self.loop.now)
+                    if client.parser.takePending100Continue() {
+                        client.connection.appendOutput { ResponseWriter.append100Continue(to: &$0) }
                     }
-                    return client.connection.awaitRequest()
+                    return client.connection.resumeReadingOrClose()
                 }
-                client.pace.requestCompleted()
+                client.activity.requestCompleted()
                 client.isBusy = true
                 // RFC 9112 §9.6: requests pipelined after `Connection: close` must not be executed.
                 client.isLast = !request.keepsAlive
-                self.route(request, of: client)
+                self.routeRequest(request, of: client)
             }
             if !client.isLast, client.parser.pendingBytes > self.limits.pipelinedBytesMax {
                 client.connection.pauseReading()
@@ -157,20 +157,20 @@ public final class NodeHTTPServer {
         } catch {
             client.isLast = true
             self.updateDateHeader()
-            client.writeResponse(status: error.status) { self.writer.append(error, to: &$0) }
+            client.writeResponse(status: error.status) { self.writer.appendErrorResponse(error, to: &$0) }
         }
     }
 
-    private func route(_ request: HTTPRequest, of client: ClientConnection) {
+    private func routeRequest(_ request: HTTPRequest, of client: ClientConnection) {
         let id = RequestID(self.pending.insert(client))
         let bytes = client.parser.bytes
-        self.spans?.beginClientRequest(request, bytes, as: id)
+        self.spans?.beginClientRequest(request, bytes: bytes, as: id)
         client.request = PendingRequest(
             keepsAlive: request.keepsAlive,
             isHead: request.method == .head,
             encoding: request.acceptEncoding.isEmpty
-                ? nil : ContentEncoding.preferred(bytes, request.acceptEncoding),
-            arrivedAt: client.pace.seenAt
+                ? nil : ContentEncoding.negotiate(bytes, acceptEncoding: request.acceptEncoding),
+            arrivedAt: client.activity.seenAt
         )
         if self.rejectsBrowsers, request.mayBeFromBrowser(bytes) {
             let text = "requests from web pages are not allowed\n"
@@ -178,7 +178,7 @@ public final class NodeHTTPServer {
         }
         let isLambda =
             request.path.count > 1
-            && LambdaRESTRouter.isLambda(String(decoding: bytes[request.path], as: UTF8.self))
+            && LambdaRESTRouter.isLambdaPath(String(decoding: bytes[request.path], as: UTF8.self))
         let isOperation = request.method == .post && request.path.count == 1
         guard isOperation || isLambda else { return self.serveHealthOrControl(request, bytes: bytes, id: id) }
         if !request.query.isEmpty, !isLambda, !self.parseRequestedFault(bytes[request.query], id: id) { return }
@@ -193,31 +193,31 @@ public final class NodeHTTPServer {
         id: RequestID,
         client: ClientConnection
     ) {
-        guard let (operation, _) = self.decode(request, isLambda: isLambda, id: id, client: client) else {
+        guard let (operation, _) = self.decodeRequest(request, isLambda: isLambda, id: id, client: client) else {
             return
         }
-        let lane = self.lanes.lane(of: operation)
-        if lane.tryEnter() {
+        let lane = self.lanes.queue(for: operation)
+        if lane.tryAdmit() {
             self.submitToCore(operation, id: id, lane: lane)
-            return lane.leave()
+            return lane.finishAdmittedWork()
         }
         lane.enqueue { [unowned self, unowned lane] isLate in
-            if self.confirmOrThrottle(id, isLate: isLate) { self.submitToCore(operation, id: id, lane: lane) }
+            if self.admitOrThrottle(id, isLate: isLate) { self.submitToCore(operation, id: id, lane: lane) }
         }
     }
 
     /// Records a request's `atoll-fault` parameter; returns false if it has rejected the request.
     private func parseRequestedFault(_ query: ArraySlice<UInt8>, id: RequestID) -> Bool {
-        let parameters = PercentCoding.parameters(in: query)
-        func value(_ name: String) -> String? { parameters.first { $0.name == name }?.value }
-        guard let name = value(RequestEffect.parameter) else { return true }
+        let parameters = PercentCoding.parseQueryParameters(in: query)
+        func queryParameter(_ name: String) -> String? { parameters.first { $0.name == name }?.value }
+        guard let name = queryParameter(RequestEffect.parameter) else { return true }
         var problem =
             "a node applies only stale-read and stale-index; send other effects to the gateway"
         if let effect = RequestEffect(rawValue: name), effect == .staleRead || effect == .staleIndex
         {
             do throws(KeyPattern.SyntaxError) {
-                var filter = RequestFilter(table: value("table"))
-                if let key = value("key") { filter.key = try KeyPattern(key) }
+                var filter = RequestFilter(table: queryParameter("table"))
+                if let key = queryParameter("key") { filter.key = try KeyPattern(key) }
                 self.staleReads[id] = (effect, filter)
                 return true
             } catch {
@@ -229,15 +229,15 @@ public final class NodeHTTPServer {
     }
 
     /// Returns the stale read that a pending request asks for.
-    func staleRead(_ id: RequestID) -> (RequestEffect, RequestFilter)? {
+    func requestedStaleRead(for id: RequestID) -> (RequestEffect, RequestFilter)? {
         self.staleReads.isEmpty ? nil : self.staleReads[id]
     }
 
-    func confirmStaleRead(_ id: RequestID) {
-        self.pending[id.number]?.request.confirmed = self.staleReads[id]?.0
+    func markServedStale(_ id: RequestID) {
+        self.pending[id.number]?.request.confirmedEffect = self.staleReads[id]?.0
     }
 
-    private func submitToCore(_ operation: Operation, id: RequestID, lane: AdmissionLane) {
+    private func submitToCore(_ operation: Operation, id: RequestID, lane: AdmissionQueue) {
         self.lanes.markInFlight(id, in: lane)
         self.onOperation(operation, id)
     }
@@ -251,22 +251,22 @@ public final class NodeHTTPServer {
         id: RequestID,
         client: ClientConnection
     ) {
-        let job: AdmissionLane.Job = { [unowned self] isLate in
-            guard self.confirmOrThrottle(id, isLate: isLate),
-                let (operation, bytes) = self.decode(request, isLambda: isLambda, id: id, client: client)
+        let job: AdmissionQueue.Job = { [unowned self] isLate in
+            guard self.admitOrThrottle(id, isLate: isLate),
+                let (operation, bytes) = self.decodeRequest(request, isLambda: isLambda, id: id, client: client)
             else { return }
             self.lanes.largeInFlight.add(id, weight: bytes)
-            self.submitToCore(operation, id: id, lane: self.lanes.lane(of: operation))
+            self.submitToCore(operation, id: id, lane: self.lanes.queue(for: operation))
         }
-        guard self.lanes.large.tryEnter() else { return self.lanes.large.enqueue(job) }
+        guard self.lanes.large.tryAdmit() else { return self.lanes.large.enqueue(job) }
         job(false)
-        self.lanes.large.leave()
+        self.lanes.large.finishAdmittedWork()
     }
 
     /// Returns whether a queued request should still execute.
     ///
     /// A request that timed out or lost its client fails with a throttling error instead.
-    private func confirmOrThrottle(_ id: RequestID, isLate: Bool) -> Bool {
+    private func admitOrThrottle(_ id: RequestID, isLate: Bool) -> Bool {
         guard let client = self.pending[id.number] else { return false }
         guard isLate || !client.connection.isOpen else { return true }
         let text = "Too many requests are queued on this node; this one was not executed"
@@ -275,7 +275,7 @@ public final class NodeHTTPServer {
     }
 
     /// Decodes a request into its operation and body length, or rejects it and returns nil.
-    private func decode(
+    private func decodeRequest(
         _ request: HTTPRequest,
         isLambda: Bool,
         id: RequestID,
@@ -286,12 +286,12 @@ public final class NodeHTTPServer {
             // Almost every request is decoded in place, without a copy.
             let (source, target, body) =
                 isLambda
-                ? try LambdaRESTRouter.translate(request, bytes)
+                ? try LambdaRESTRouter.translateRequest(request, bytes)
                 : request.contentEncoding.isEmpty
                     ? (bytes, request.operation, request.body)
-                    : try Self.decompressed(request, bytes)
+                    : try Self.decompressRequest(request, bytes: bytes)
             let operation = try OperationDecoder.decode(
-                OperationDecoder.operation(target: source[target], isControl: request.isControl),
+                OperationDecoder.resolveOperation(target: source[target], isControl: request.isControl),
                 body: body,
                 in: source,
                 at: self.endpoint,
@@ -305,10 +305,10 @@ public final class NodeHTTPServer {
                     in: source
                 )
             }
-            if !isLambda { client.subject = RequestLedger.Subject(operation) }
-            return (request.requestsVersions ? operation.reportingVersions() : operation, body.count)
+            if !isLambda { client.subject = RequestMetricsRecorder.TrackedRequest(operation) }
+            return (request.requestsVersions ? operation.withItemVersionReporting() : operation, body.count)
         } catch {
-            if !isLambda { self.requests.count(nil, .failure(error), latency: 0) }
+            if !isLambda { self.requests.recordOperation(nil, outcome: .failure(error), latency: 0) }
             self.respond(to: id, with: .failure(error))
             return nil
         }
@@ -318,9 +318,9 @@ public final class NodeHTTPServer {
     ///
     /// An unknown coding, a damaged body and an oversized one are internal errors, as in DynamoDB
     /// (see ScyllaDB's test_compressed_request.py). The message adds the cause.
-    private static func decompressed(
+    private static func decompressRequest(
         _ request: HTTPRequest,
-        _ bytes: [UInt8]
+        bytes: [UInt8]
     ) throws(ServiceError) -> (bytes: [UInt8], target: Range<Int>, body: Range<Int>) {
         var joined = Array(bytes[request.operation])
         let (start, limit) = (joined.count, Inflater.requestBytesMax)
@@ -360,7 +360,7 @@ public final class NodeHTTPServer {
                 contentType: .text,
                 body: Array("\(text) dynamodb.\(self.endpoint.region).amazonaws.com ".utf8)
             )
-        case (.get, ChannelFrame.path) where request.isControl: self.openChannel(id)
+        case (.get, MultiplexedFrame.path) where request.isControl: self.upgradeToChannel(id)
         case (.get, _) where path.hasPrefix("/_atoll/"),
             (.post, _) where path.hasPrefix("/_atoll/"):
             self.onControl(
@@ -385,8 +385,8 @@ public final class NodeHTTPServer {
 
     // MARK: Channels
 
-    /// Turns a request's connection into a channel; see `ChannelFrame`.
-    private func openChannel(_ id: RequestID) {
+    /// Turns a request's connection into a channel; see `MultiplexedFrame`.
+    private func upgradeToChannel(_ id: RequestID) {
         guard let connection = self.pending[id.number]?.connection else { return }
         self.pending[id.number]?.isChannel = true
         self.respond(to: id, status: 200, contentType: .none, body: [])
@@ -395,7 +395,7 @@ public final class NodeHTTPServer {
         connection.onDrain = nil
         connection.onRead = { [unowned self, unowned connection] bytes in
             let now = self.loop.now
-            let isValid = channel.read(bytes) { request, client in
+            let isValid = channel.readRequests(from: bytes) { request, client in
                 client.request = PendingRequest(arrivedAt: now)
                 let id = RequestID(self.pending.insert(client))
                 self.decodeAndSchedule(request, isLambda: false, id: id, client: client)
@@ -405,21 +405,21 @@ public final class NodeHTTPServer {
     }
 
     /// Adds a hint to the response of a request that came over a channel and is being forwarded.
-    public func setLeaderHint(_ id: RequestID, _ hint: @autoclosure () -> LeaderHint?) {
+    public func setLeaderHint(for id: RequestID, to hint: @autoclosure () -> LeaderHint?) {
         guard let client = self.pending[id.number], client.slot != nil else { return }
-        client.hint = hint()?.encoded ?? []
+        client.leaderHint = hint()?.encoded ?? []
     }
 
     // MARK: Responses
 
     /// Sets the time for the next response's `Date` header.
     private func updateDateHeader() {
-        self.writer.setTime(WallTime(nanoseconds: readClock(CLOCK_REALTIME)))
+        self.writer.updateDateHeader(WallTime(nanoseconds: readClock(CLOCK_REALTIME)))
     }
 
     /// Returns a pending request's bytes for forwarding to another node, or nil if it is no longer
     /// pending.
-    func forwardableBytes(of id: RequestID) -> [UInt8]? { self.pending[id.number]?.rawRequest?.packed }
+    func rawRequestBytes(of id: RequestID) -> [UInt8]? { self.pending[id.number]?.rawRequest?.packed }
 
     /// Fails all pending requests with 500, which means that their outcome is unknown.
     func failAllPending() {
@@ -430,7 +430,7 @@ public final class NodeHTTPServer {
 
     public func respond(to id: RequestID, with response: OperationOutcome) {
         let client = self.pending.remove(id.number)
-        let shown = client.map { response.restoring($0.arns) } ?? response
+        let shown = client.map { response.restoringTableARNs($0.arns) } ?? response
         let encoded = NodeResponseEncoder.encode(shown, bytesMax: self.limits.responseBytesMax)
         let status = Int(encoded.status)
         self.finishRequest(id, status: status, body: encoded.body)
@@ -438,7 +438,7 @@ public final class NodeHTTPServer {
         let now = self.loop.now
         if let subject = client.subject.take() {
             let took = now - min(now, client.request.arrivedAt)
-            self.requests.count(subject, response, status: status, latency: took)
+            self.requests.recordRequest(subject, outcome: response, status: status, latency: took)
         }
         self.writeResponse(to: client, status: status, contentType: .amazonJSON, body: encoded.body, fields: encoded.fields, now: now)
     }
@@ -457,8 +457,8 @@ public final class NodeHTTPServer {
     }
 
     /// Returns and resets the counts of request outcomes.
-    func takeRequestCounts() -> RequestLedger {
-        defer { self.requests = RequestLedger() }
+    func takeRequestCounts() -> RequestMetricsRecorder {
+        defer { self.requests = RequestMetricsRecorder() }
         return self.requests
     }
 
@@ -483,7 +483,7 @@ public final class NodeHTTPServer {
         head.isHead = waiting.isHead
         var body = body
         var fields = fields
-        if let effect = waiting.confirmed, status == 200 {
+        if let effect = waiting.confirmedEffect, status == 200 {
             fields += "\r\n\(RequestEffect.header): \(effect.rawValue)".utf8
         }
         if let encoding = waiting.encoding, type == .amazonJSON,
@@ -495,27 +495,27 @@ public final class NodeHTTPServer {
         }
         self.updateDateHeader()
         client.writeResponse(status: status) {
-            self.writer.append(head, body: body, fields: fields, to: &$0)
+            self.writer.appendResponse(head, body: body, fields: fields, to: &$0)
         }
         guard client.slot == nil else { return }
-        client.pace.recordActivity(now: now)
+        client.activity.recordActivity(now: now)
         guard !client.isAdvancing else { return }
         // With nothing pipelined, this only lets the parser release the completed request's bytes.
         guard client.parser.pendingBytes > 0 else { return self.readRequests(of: client) }
         // Responses are written at the end of a turn, so a pipelined request must start in the next
         // one.
-        self.loop.timer(afterNanoseconds: 0) { [unowned self] in self.readRequests(of: client) }
+        self.loop.startTimer(afterNanoseconds: 0) { [unowned self] in self.readRequests(of: client) }
     }
 }
 
 extension OperationOutcome {
     /// Returns the response with tables named as the client's request named them.
-    fileprivate func restoring(_ arns: TableARNs) -> OperationOutcome {
+    fileprivate func restoringTableARNs(_ arns: TableARNs) -> OperationOutcome {
         guard !arns.isEmpty else { return self }
         switch self {
-        case .success(let response, let note): return .success(arns.restored(in: response), note)
+        case .success(let response, let note): return .success(arns.restoringARNs(in: response), note)
         case .relayed(let status, let fields, let body):
-            return .relayed(status: status, fields: fields, body: arns.restored(inBody: body))
+            return .relayed(status: status, fields: fields, body: arns.restoringARNs(inBody: body))
         case .failure, .notLeader: return self
         }
     }

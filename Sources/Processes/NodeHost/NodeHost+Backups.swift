@@ -22,18 +22,18 @@ extension NodeHost {
     }
 
     func writeArchiveBlock(_ block: ArchiveWrite) {
-        let failure = self.backupWriter.append(block)
+        let failure = self.backupWriter.appendArchiveBlock(block)
         let partition = block.file.partition
-        self.submit(.archive(.written(partition, sequence: block.sequence, failure: failure)))
+        self.submitEvent(.archive(.written(partition, sequence: block.sequence, failure: failure)))
     }
 
-    func advanceArchive(_ request: NodeAPI.ArchiveRequest) throws(APIError) -> NodeAPI.Archive {
-        guard let report = self.core.report(onArchive: request.archive) else {
+    func advancePITRArchive(_ request: NodeAPI.ArchiveRequest) throws(APIError) -> NodeAPI.Archive {
+        guard let report = self.core.archiveReport(for: request.archive) else {
             throw APIError(404, "no table here has that archive")
         }
         let time = WallTime(nanoseconds: request.moment)
-        self.submit(.archive(.wanted(archive: request.archive, time)))
-        let held = report.partitions.filter { report.held[$0]?.nanoseconds ?? 0 >= request.moment }
+        self.submitEvent(.archive(.wanted(archive: request.archive, time)))
+        let held = report.partitions.filter { report.watermarks[$0]?.nanoseconds ?? 0 >= request.moment }
         return .init {
             $0.node = self.member.name
             $0.version = self.core.node.catalogVersion
@@ -45,12 +45,12 @@ extension NodeHost {
     }
 
     /// Copies the item store into the backup store, and replies once that is done.
-    func copyStore(_ request: NodeAPI.CopyRequest, _ reply: RouteReply<Acknowledgment>)
+    func checkpointStore(_ request: NodeAPI.CopyRequest, reply: RouteReply<Acknowledgment>)
         throws(APIError)
     {
         let (copy, archive) = (request.copy, request.archive)
-        guard let path = self.backupWriter.path(ofCopy: copy, of: archive, by: self.member.name) else {
-            throw APIError(500, BackupStoreWriter.absent)
+        guard let path = self.backupWriter.storeCopyPath(copy: copy, archive: archive, node: self.member.name) else {
+            throw APIError(500, BackupStoreWriter.missingStoreMessage)
         }
         let busy = APIError(409, "the node has no store, or is copying it")
         guard !self.isCopying, let store = self.disk.items else { throw busy }
@@ -60,13 +60,13 @@ extension NodeHost {
             throw APIError(500, error.message)
         }
         guard self.isCopying else { throw busy }
-        self.awaitCopy(reply, store)
+        self.awaitCheckpoint(reply: reply, store: store)
     }
 
-    private func awaitCopy(_ reply: RouteReply<Acknowledgment>, _ store: RocksStore) {
+    private func awaitCheckpoint(reply: RouteReply<Acknowledgment>, store: RocksStore) {
         guard let outcome = store.checkpointOutcome else {
-            self.loop.timer(afterNanoseconds: Self.copyPoll) { [unowned self] in
-                self.awaitCopy(reply, store)
+            self.loop.startTimer(afterNanoseconds: Self.copyPoll) { [unowned self] in
+                self.awaitCheckpoint(reply: reply, store: store)
             }
             return
         }
@@ -79,10 +79,10 @@ extension NodeHost {
 
     /// Returns an error if the operation needs a backup or MRSC log format that some node cannot
     /// read.
-    func formatRejection(of operation: DynamoAPI.Operation) -> ServiceError? {
-        if case .table(.update(let request)) = operation { return self.formatRejection(ofMRSCUpdate: request) }
+    func unsupportedFormatError(for operation: DynamoAPI.Operation) -> ServiceError? {
+        if case .table(.update(let request)) = operation { return self.unsupportedFormatError(forMRSCUpdate: request) }
         guard case .table(.archive(let order)) = operation, order != .list else { return nil }
         let nodes = self.topology.presentNodes.filter { $0.region == self.member.region }
-        return self.outdatedNodeError(below: Formats.backups, reason: "has no backups", among: nodes)
+        return self.outdatedNodeError(below: FormatVersions.backups, reason: "has no backups", among: nodes)
     }
 }

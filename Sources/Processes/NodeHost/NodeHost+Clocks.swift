@@ -7,8 +7,8 @@ import Topology
 extension NodeHost {
     func sendClockReadingIfDue() {
         let now = self.now
-        guard self.peerClocks.isDue(now: now) else { return }
-        let reading = Message.clockReading(at: now, wall: self.wallClock.now(now.nanoseconds))
+        guard self.peerClocks.shouldSendReading(now: now) else { return }
+        let reading = Message.clockReading(at: now, wall: self.wallClock.now(monotonic: now.nanoseconds))
         for node in self.region.nodes {
             self.network.send(reading, to: node, sentAt: now)
         }
@@ -16,7 +16,7 @@ extension NodeHost {
 
     func recordClockReading(_ wall: WallTime, at: Instant, of node: NodeID) {
         let now = self.now
-        let own = self.wallClock.now(now.nanoseconds)
-        self.peerClocks.record(wall, at: at, of: node, own: own, now: now)
+        let own = self.wallClock.now(monotonic: now.nanoseconds)
+        self.peerClocks.recordReading(wall, at: at, of: node, own: own, now: now)
     }
 }

@@ -23,67 +23,67 @@ extension NodeHost {
             return routes.reject(APIError(403, "a POST needs the header 'x-atoll-control: 1'"))
         }
         // The supervisor polls these two every second.
-        routes.serveLater(NodeAPI.changes, self.serveChanges)
-        routes.serveLater(NodeAPI.usage, self.usage)
+        routes.serveAsync(NodeAPI.changes, self.serveReplicationProgress)
+        routes.serveAsync(NodeAPI.usage, self.reportUsage)
         guard !routes.hasMatched else { return }
-        routes.serve(NodeAPI.status, self.status)
-        routes.serve(NodeAPI.lag, self.lag)
-        routes.serve(NodeAPI.conflicts, self.conflicts)
-        routes.serve(NodeAPI.transactions, self.transactions)
-        routes.serve(NodeAPI.triggers, self.triggers)
-        routes.serve(NodeAPI.streams, self.streams)
-        routes.serve(NodeAPI.rollShards, self.rollShards)
+        routes.serve(NodeAPI.status, self.reportStatus)
+        routes.serve(NodeAPI.lag, self.reportReplicationLag)
+        routes.serve(NodeAPI.conflicts, self.listConflicts)
+        routes.serve(NodeAPI.transactions, self.reportTransactions)
+        routes.serve(NodeAPI.triggers, self.reportTriggers)
+        routes.serve(NodeAPI.streams, self.reportStreams)
+        routes.serve(NodeAPI.rollShards, self.rollOverStreamShards)
         if routes.query.contains(where: { $0.name == "partition" }) {
-            routes.serve(NodeAPI.digestKeys, self.digestKeys)
+            routes.serve(NodeAPI.digestKeys, self.reportKeyDigests)
         } else {
-            routes.serve(NodeAPI.digests, self.digests)
+            routes.serve(NodeAPI.digests, self.reportPartitionDigests)
         }
-        routes.serve(NodeAPI.peek, self.peek)
-        routes.serve(NodeAPI.tables, self.tables(_:))
-        routes.serve(NodeAPI.item, self.item(_:))
-        routes.serve(NodeAPI.access, self.accessReport(_:))
-        routes.serve(NodeAPI.copies, self.replicaReport)
-        routes.serve(NodeAPI.ring, self.ringReport)
-        routes.serve(NodeAPI.reload, self.serveReload)
+        routes.serve(NodeAPI.peek, self.readItemsUnmetered)
+        routes.serve(NodeAPI.tables, self.describeTables(_:))
+        routes.serve(NodeAPI.item, self.reportItemVersions(_:))
+        routes.serve(NodeAPI.access, self.reportTableAccess(_:))
+        routes.serve(NodeAPI.copies, self.reportReplicaHealth)
+        routes.serve(NodeAPI.ring, self.reportHashRing)
+        routes.serve(NodeAPI.reload, self.handleReloadRequest)
         routes.serve(NodeAPI.drain, self.drainLeadership)
-        routes.serve(NodeAPI.partitions, self.partitions)
+        routes.serve(NodeAPI.partitions, self.reportPartitions)
         routes.serve(NodeAPI.findSplitPoint, self.findSplitPoint)
         routes.serve(NodeAPI.repartition, self.splitOrMerge)
-        routes.serve(NodeAPI.resources, self.resources)
-        routes.serve(NodeAPI.archive, self.advanceArchive)
-        routes.serveLater(NodeAPI.copy, self.copyStore)
-        routes.serve(NodeAPI.reloadKeys, self.reloadKeys)
-        routes.serve(NodeAPI.logFinalStates, self.logFinalStates)
-        routes.serve(NodeAPI.setLinks, self.setLinks)
-        routes.serve(NodeAPI.setClock, self.setClock(_:))
-        routes.serve(NodeAPI.setReplication, self.setReplication)
+        routes.serve(NodeAPI.resources, self.reportCapacitySettings)
+        routes.serve(NodeAPI.archive, self.advancePITRArchive)
+        routes.serveAsync(NodeAPI.copy, self.checkpointStore)
+        routes.serve(NodeAPI.reloadKeys, self.reloadKMSKeys)
+        routes.serve(NodeAPI.logFinalStates, self.logFinalItemStates)
+        routes.serve(NodeAPI.setLinks, self.setLinkFaults)
+        routes.serve(NodeAPI.setClock, self.setClockSkew(_:))
+        routes.serve(NodeAPI.setReplication, self.setReplicationFaults)
         routes.serve(NodeAPI.pending, self.listPendingChanges)
-        routes.serveLater(NodeAPI.deliver, self.deliverPending)
-        routes.serve(NodeAPI.setDeliveryRules, self.setDeliveryRules)
-        routes.serve(NodeAPI.deliveryHits, self.deliveryHits)
-        routes.serve(NodeAPI.setDisk, self.setDisk)
+        routes.serveAsync(NodeAPI.deliver, self.deliverPendingChanges)
+        routes.serve(NodeAPI.setDeliveryRules, self.setDuplicateDeliveryRules)
+        routes.serve(NodeAPI.deliveryHits, self.reportDuplicateRuleHits)
+        routes.serve(NodeAPI.setDisk, self.setDiskFault)
         routes.serve(NodeAPI.heal, self.healAllFaults)
-        routes.serveLater(NodeAPI.probe, self.probe)
-        routes.serveLater(NodeAPI.load, self.sendBurst)
-        routes.serve(NodeAPI.arrivals, self.arrivals(of:))
-        routes.finish()
+        routes.serveAsync(NodeAPI.probe, self.probeLink)
+        routes.serveAsync(NodeAPI.load, self.sendProbeBurst)
+        routes.serve(NodeAPI.arrivals, self.reportProbeArrivals(of:))
+        routes.rejectIfUnmatched()
     }
 
-    private func serveReload(_: NoParameters) throws(APIError) -> NodeAPI.Reloaded {
+    private func handleReloadRequest(_: NoParameters) throws(APIError) -> NodeAPI.Reloaded {
         do throws(NodeHostError) {
-            try self.reload()
+            try self.reloadConfiguration()
         } catch {
             throw APIError(409, error.description)
         }
         return .init { $0.version = UInt64(self.membership.version) }
     }
 
-    private func reloadKeys(_: NoParameters) throws(APIError) -> Acknowledgment {
-        guard self.readKeys() else { throw APIError(500, "cannot read the keys") }
+    private func reloadKMSKeys(_: NoParameters) throws(APIError) -> Acknowledgment {
+        guard self.loadKMSKeys() else { throw APIError(500, "cannot read the keys") }
         return Acknowledgment()
     }
 
-    private func logFinalStates(_: NoParameters) throws(APIError) -> Acknowledgment {
+    private func logFinalItemStates(_: NoParameters) throws(APIError) -> Acknowledgment {
         guard let applyLog = self.applyLog, self.disk.memoryUsage != nil else {
             throw APIError(409, "this node keeps no apply log")
         }
@@ -97,19 +97,19 @@ extension NodeHost {
 
     // MARK: Faults
 
-    private func setClock(_ request: NodeAPI.ClockRequest) throws(APIError) -> NodeAPI.WallClock {
-        self.setClock(to: try ClockSettings(request))
-        return .init { $0.wallTimeNs = self.wallClock.now(self.loop.now).nanoseconds }
+    private func setClockSkew(_ request: NodeAPI.ClockRequest) throws(APIError) -> NodeAPI.WallClock {
+        self.setClockSkew(to: try ClockSettings(request))
+        return .init { $0.wallTimeNs = self.wallClock.now(monotonic: self.loop.now).nanoseconds }
     }
 
-    private func setClock(to settings: ClockSettings) {
+    private func setClockSkew(to settings: ClockSettings) {
         // Repeating the settings must not restart the drift.
         guard settings != self.wallClock.settings else { return }
-        self.wallClock.set(settings, monotonic: self.loop.now)
+        self.wallClock.setSkew(settings, monotonic: self.loop.now)
     }
 
     /// Sets all of the links, or none if one is invalid.
-    private func setLinks(_ request: NodeAPI.LinksRequest) throws(APIError) -> Acknowledgment {
+    private func setLinkFaults(_ request: NodeAPI.LinksRequest) throws(APIError) -> Acknowledgment {
         var links: [(from: NodeID, settings: LinkSettings)] = []
         for link in request.links ?? [] {
             guard let from = self.topology.node(named: link.from) else {
@@ -117,14 +117,14 @@ extension NodeHost {
             }
             links.append((from.id, try LinkSettings(link)))
         }
-        for link in links { self.network.setLink(from: link.from, link.settings) }
+        for link in links { self.network.setLinkSettings(from: link.from, to: link.settings) }
         if let cut = request.outboundCut {
-            self.network.setOutboundCut(cut.compactMap { self.topology.node(named: $0)?.id })
+            self.network.blockOutbound(to: cut.compactMap { self.topology.node(named: $0)?.id })
         }
         return Acknowledgment()
     }
 
-    private func setReplication(_ request: NodeAPI.ReplicationRequest) throws(APIError)
+    private func setReplicationFaults(_ request: NodeAPI.ReplicationRequest) throws(APIError)
         -> NodeAPI.Paused
     {
         let names = request.paused ?? []
@@ -132,23 +132,23 @@ extension NodeHost {
         guard regions.count == names.count else {
             throw APIError(400, "unknown region in 'paused'")
         }
-        var tables: [TablePause] = []
+        var tables: [TableReplicationPause] = []
         for pause in request.tables ?? [] {
             guard let region = self.topology.region(named: pause.to) else {
                 throw APIError(400, "unknown region in 'tables'")
             }
-            tables.append(TablePause(of: pause.table, to: region.id))
+            tables.append(TableReplicationPause(of: pause.table, to: region.id))
         }
         let denial: Event =
             switch request.denied ?? .named([]) {
             case .all: .deny(.all)
             case .named(let tables): .deny(.named(tables))
             }
-        let feeds = Event.pauseFeeds(try self.feedPauses(request))
+        let feeds = Event.pauseFeeds(try self.parseFeedPauses(request))
         self.replicationFaultEvents = [
             .pauseReplication(to: regions), .pauseTables(tables), denial, feeds,
         ]
-        for event in self.replicationFaultEvents { self.submit(event) }
+        for event in self.replicationFaultEvents { self.submitEvent(event) }
         return .init { $0.paused = names }
     }
 
@@ -156,12 +156,12 @@ extension NodeHost {
     private func healAllFaults(_: NoParameters) throws(APIError) -> NodeAPI.Paused {
         for other in self.topology.nodes {
             let settings = self.topology.linkSettings(from: other.id, to: self.member.id)
-            self.network.setLink(from: other.id, settings)
+            self.network.setLinkSettings(from: other.id, to: settings)
         }
-        self.network.setOutboundCut([])
-        self.setClock(to: self.member.clock)
-        self.setDisk(to: DiskFault())
-        _ = try self.setDeliveryRules(.init())
-        return try self.setReplication(.init())
+        self.network.blockOutbound(to: [])
+        self.setClockSkew(to: self.member.clock)
+        self.setDiskFault(to: DiskFault())
+        _ = try self.setDuplicateDeliveryRules(.init())
+        return try self.setReplicationFaults(.init())
     }
 }

@@ -14,7 +14,7 @@ import Topology
 /// The state of the faults that outlives a node's core and disk when they are replaced.
 struct HostFaults {
     var disk = DiskFault()
-    var duplicates: [DuplicateRule] = []
+    var duplicates: [DuplicateDeliveryRule] = []
     /// The control requests that wait for the core to deliver changes.
     fileprivate var deliveries: [UInt64: RouteReply<DeliveredChanges>] = [:]
     fileprivate var nextDelivery: UInt64 = 0
@@ -30,11 +30,11 @@ extension NodeHost {
 
     // MARK: Pending changes
 
-    func feedPauses(_ request: NodeAPI.ReplicationRequest) throws(APIError) -> FeedPauses {
+    func parseFeedPauses(_ request: NodeAPI.ReplicationRequest) throws(APIError) -> ChangeFeedPauses {
         try Self.checkListLength(request.keys?.count, name: "keys")
         try Self.checkListLength(request.indexes?.count, name: "indexes")
         try Self.checkListLength(request.streams?.count, name: "streams")
-        var pauses = FeedPauses(
+        var pauses = ChangeFeedPauses(
             indexes: (request.indexes ?? []).map { .init(table: $0.table, index: $0.index) },
             streams: request.streams ?? []
         )
@@ -54,12 +54,12 @@ extension NodeHost {
     }
 
     func listPendingChanges(_ request: ControlAPI.PendingRequest) throws(APIError) -> PendingChanges {
-        let limit = try checked(request.limit ?? 100, "limit", in: 1...ControlLimits.listMax)
+        let limit = try validateRange(of: request.limit ?? 100, named: "limit", in: 1...ControlLimits.listMax)
         guard request.source ?? self.region.name == self.region.name else {
             return PendingChanges()
         }
         let filter = ChangeFilter(table: request.table, destination: request.destination)
-        let list: PendingList
+        let list: UndeliveredChangeList
         do throws(StoreError) {
             list = try self.core.node.reporter.pendingChanges(filter, limit: limit, now: self.now)
         } catch {
@@ -67,12 +67,12 @@ extension NodeHost {
         }
         return .init {
             ($0.changes, $0.more, $0.unknown) = (
-                list.changes.map(self.message), list.more, list.unknown
+                list.changes.map(self.encodePendingChange), list.hasMore, list.incompleteReasons
             )
         }
     }
 
-    func deliverPending(_ request: DeliverRequest, _ reply: RouteReply<DeliveredChanges>)
+    func deliverPendingChanges(_ request: DeliverRequest, reply: RouteReply<DeliveredChanges>)
         throws(APIError)
     {
         try Self.checkListLength(request.ids.count, name: "ids")
@@ -86,19 +86,19 @@ extension NodeHost {
         self.faults.nextDelivery += 1
         self.faults.deliveries[self.faults.nextDelivery] = reply
         let filter = ChangeFilter(table: request.table, destination: request.destination)
-        self.submit(
+        self.submitEvent(
             .deliver(self.faults.nextDelivery, request.all ? .all(filter) : .ids(request.ids))
         )
     }
 
-    func completeDelivery(_ number: UInt64, result: Result<[WaitingChange], DeliveryError>) {
+    func replyToDeliveryRequest(_ number: UInt64, result: Result<[UndeliveredChange], ChangeDeliveryError>) {
         guard let reply = self.faults.deliveries.removeValue(forKey: number) else { return }
         switch result {
         case .success(let changes):
             reply.send(
                 .init {
                     ($0.delivered, $0.count) = (
-                        changes.prefix(100).map(self.message), changes.count
+                        changes.prefix(100).map(self.encodePendingChange), changes.count
                     )
                 }
             )
@@ -107,11 +107,11 @@ extension NodeHost {
         }
     }
 
-    private func message(_ change: WaitingChange) -> PendingChange {
+    private func encodePendingChange(_ change: UndeliveredChange) -> PendingChange {
         .init {
             ($0.id, $0.table, $0.writtenAtNs) = (change.id, change.table, change.timestamp.time)
             ($0.source, $0.destination) = (self.region.name, change.destination)
-            ($0.key, $0.item) = (Self.json(change.key), change.item.map(Self.json) ?? .null)
+            ($0.key, $0.item) = (Self.encodeItem(change.key), change.item.map(Self.encodeItem) ?? .null)
             $0.kind =
                 switch change.kind {
                 case .replication: .replication
@@ -123,16 +123,16 @@ extension NodeHost {
 
     // MARK: Duplicate deliveries
 
-    func setDeliveryRules(_ request: RequestRules) throws(APIError) -> RuleHits {
+    func setDuplicateDeliveryRules(_ request: RequestRules) throws(APIError) -> RuleHits {
         try Self.checkListLength(request.rules.count, name: "rules")
-        var rules: [DuplicateRule] = []
+        var rules: [DuplicateDeliveryRule] = []
         for rule in request.rules {
             guard rule.effect == RequestEffect.duplicateDelivery.rawValue else {
                 throw APIError(400, "a node's rules can only have the effect duplicate-delivery")
             }
-            do throws(EffectRule.Rejection) {
+            do throws(RequestFaultRule.ValidationError) {
                 let selector = rule.selector
-                let valid = try EffectRule(
+                let valid = try RequestFaultRule(
                     effect: rule.effect,
                     region: selector.region,
                     table: selector.table,
@@ -142,7 +142,7 @@ extension NodeHost {
                     sharePpm: selector.sharePpm,
                     seed: selector.seed
                 )
-                rules.append(DuplicateRule(id: rule.id, valid.filter, valid.counter))
+                rules.append(DuplicateDeliveryRule(id: rule.id, valid.filter, valid.counter))
             } catch {
                 throw APIError(400, error.message)
             }
@@ -151,23 +151,23 @@ extension NodeHost {
             !rules.contains { $0.id == old.id }
         }
         self.faults.duplicates = rules
-        self.submit(.duplicateDeliveries(rules))
-        var hits = self.deliveryHits(NoParameters())
-        hits.removed = removed.isEmpty ? nil : removed.map(self.message)
+        self.submitEvent(.duplicateDeliveries(rules))
+        var hits = self.reportDuplicateRuleHits(NoParameters())
+        hits.removed = removed.isEmpty ? nil : removed.map(self.encodeRuleStatus)
         return hits
     }
 
-    func deliveryHits(_: NoParameters) -> RuleHits {
-        .init { $0.rules = self.core.node.duplicateRules.map(self.message) }
+    func reportDuplicateRuleHits(_: NoParameters) -> RuleHits {
+        .init { $0.rules = self.core.node.duplicateRules.map(self.encodeRuleStatus) }
     }
 
-    private func message(_ rule: DuplicateRule) -> RuleStatus {
+    private func encodeRuleStatus(_ rule: DuplicateDeliveryRule) -> RuleStatus {
         .init {
             ($0.id, $0.matched, $0.hitCount) = (rule.id, rule.counter.matched, rule.counter.hits)
             $0.hits = rule.hits.map { hit in
                 .init {
                     ($0.number, $0.region, $0.table) = (hit.number, self.region.name, hit.table)
-                    let key = (Self.json(hit.key).members ?? [])
+                    let key = (Self.encodeItem(hit.key).members ?? [])
                         .map { "\($0.name)=\($0.value.scalarText ?? "")" }.joined(separator: ",")
                     ($0.operation, $0.key) = ("trigger", String(key.prefix(200)))
                     $0.outcome =
@@ -179,22 +179,22 @@ extension NodeHost {
 
     // MARK: Disk
 
-    func setDisk(_ request: NodeAPI.DiskRequest) throws(APIError) -> NodeAPI.DiskState {
+    func setDiskFault(_ request: NodeAPI.DiskRequest) throws(APIError) -> NodeAPI.DiskState {
         let fault = DiskFault(
-            latencyUs: try checked(
-                request.latencyUs,
-                "latencyUs",
+            latencyUs: try validateRange(
+                of: request.latencyUs,
+                named: "latencyUs",
                 in: 0...ControlLimits.diskLatencyMax / 1_000
             ),
             failure: request.failing ? .io : request.full ? .full : nil
         )
         guard fault != DiskFault() || self.faults.disk != fault else { return .init() }
-        self.setDisk(to: fault)
+        self.setDiskFault(to: fault)
         var state = NodeAPI.DiskState()
         let start = self.loop.now
         do throws(StoreError) {
             guard let files = self.disk.files else { throw .io("the node has no disk yet") }
-            try files.testWrite()
+            try files.probeWritability()
         } catch {
             state.error = error.message
         }
@@ -202,7 +202,7 @@ extension NodeHost {
         return state
     }
 
-    func setDisk(to fault: DiskFault) {
+    func setDiskFault(to fault: DiskFault) {
         let recovers = self.faults.disk.failure != nil && fault.failure == nil
         self.faults.disk = fault
         self.disk.files?.fault = fault

@@ -7,7 +7,7 @@ import Topology
 
 extension NodeHost {
     /// Returns the hint for an operation that the core forwards to `node`.
-    func leaderHint(for operation: Operation, _ node: NodeID) -> LeaderHint? {
+    func makeLeaderHint(for operation: Operation, leader node: NodeID) -> LeaderHint? {
         guard let route = self.core.withNode({ $0.leaderRoute(of: operation) }) else { return nil }
         return LeaderHint(
             table: Array(route.table.utf8),

@@ -11,14 +11,14 @@ extension NodeHost {
     /// Loads the keys, or keeps the previous ones and returns false if the file exists but is
     /// unreadable.
     @discardableResult
-    func readKeys() -> Bool {
+    func loadKMSKeys() -> Bool {
         guard let saved = self.savedKeys else {
             log("cannot read the KMS keys; keeping their last known state")
             return false
         }
-        var book = KMSKeyStates(RegionKeys.all(saved: saved))
-        book.isComplete = self.topology.security.atRest == .encrypted
-        self.submit(.keys(book))
+        var states = KMSKeyStates(RegionalKeyStore.decodeAll(from: saved))
+        states.isComplete = self.topology.security.atRest == .encrypted
+        self.submitEvent(.keys(states))
         return true
     }
 
@@ -29,7 +29,7 @@ extension NodeHost {
     private var savedKeys: JSONValue? {
         guard let membership = self.options.membershipFile else { return [:] }
         let folder = membership.lastIndex(of: "/").map { membership[...$0] } ?? ""
-        guard let bytes = fileBytes("\(folder)services/\(RegionKeys.storeName).json") else {
+        guard let bytes = readFileBytes("\(folder)services/\(RegionalKeyStore.storeName).json") else {
             return errno == ENOENT ? [:] : nil
         }
         return try? JSONValue(parsing: bytes)

@@ -8,35 +8,35 @@ import Topology
 
 /// Reports key ranges and their load, and executes an operator's splits and merges.
 extension NodeHost {
-    func partitions(_ request: NodeAPI.PartitionsRequest) -> NodeAPI.Partitions {
+    func reportPartitions(_ request: NodeAPI.PartitionsRequest) -> NodeAPI.Partitions {
         let reports = self.core.node.reporter.partitioningReports(of: request.table, now: self.now)
-        let limits = self.core.node.settings.splits ?? SplitLimits()
+        let limits = self.core.node.settings.splitLimits ?? PartitionSplitLimits()
         return .init {
             $0.catalogVersion = self.core.node.catalogVersion
-            $0.catalogLeader = self.core.node.catalogLeader.map(self.name(of:))
-            $0.periodNs = Self.loadPeriod(of: self.core.node)
+            $0.catalogLeader = self.core.node.catalogLeader.map(self.nodeName(of:))
+            $0.periodNs = Self.loadSamplingPeriod(of: self.core.node)
             $0.limits = .init {
                 $0.bytes = limits.bytes
                 ($0.readUnits, $0.writeUnits) = (limits.readUnits, limits.writeUnits)
                 ($0.splitAfterNs, $0.mergeAfterNs) = (limits.splitAfter, limits.mergeAfter)
             }
-            $0.tables = reports.map { self.message($0, key: request.key) }
+            $0.tables = reports.map { self.encodeTablePartitions($0, key: request.key) }
         }
     }
 
     /// Returns the load measurement period; inlining this crashes the Swift 6.3 optimizer.
-    @inline(never) private static func loadPeriod(of node: borrowing Node) -> Nanoseconds? {
+    @inline(never) private static func loadSamplingPeriod(of node: borrowing Node) -> Nanoseconds? {
         node.reporter.loadPeriod
     }
 
     func findSplitPoint(_ request: NodeAPI.SurveyRequest) -> Acknowledgment {
-        self.submit(.findSplitPoint(PartitionID(request.partition)))
+        self.submitEvent(.findSplitPoint(PartitionID(request.partition)))
         return Acknowledgment()
     }
 
     func splitOrMerge(_ request: NodeAPI.ReshapeRequest) throws(APIError) -> Acknowledgment {
         let parents = request.parents.map(PartitionID.init)
-        let at = request.at.flatMap(Self.parseBoundary)
+        let at = request.at.flatMap(Self.parseKeyBoundary)
         let reshaping: RepartitionPlan
         if parents.count == 1, let at {
             reshaping = .split(parents[0], at: at)
@@ -51,68 +51,68 @@ extension NodeHost {
         if let rejection = self.core.node.reporter.rejection(of: reshaping) {
             throw APIError(409, rejection.rawValue)
         }
-        self.submit(.reshape(reshaping))
+        self.submitEvent(.reshape(reshaping))
         return Acknowledgment()
     }
 
     /// The ends of a range in hexadecimal.
-    static func hexBounds(of range: KeyRange) -> (String, String?) {
-        (Self.hexBoundary(range.start), range.end.map(Self.hexBoundary))
+    static func formatRangeAsHex(_ range: KeyRange) -> (String, String?) {
+        (Self.formatBoundaryAsHex(range.start), range.end.map(Self.formatBoundaryAsHex))
     }
 
     /// The keys at the ends of a range, where these are inside item collections.
-    private static func boundaryKeys(of range: KeyRange, notation: KeyNotation) -> (String?, String?) {
-        (Self.keyText(at: range.start, notation: notation), Self.keyText(at: range.end, notation: notation))
+    private static func boundaryKeys(of range: KeyRange, notation: KeyTextCodec) -> (String?, String?) {
+        (Self.formatBoundaryKey(at: range.start, notation: notation), Self.formatBoundaryKey(at: range.end, notation: notation))
     }
 
-    private static func keyText(at boundary: KeyBoundary?, notation: KeyNotation) -> String? {
+    private static func formatBoundaryKey(at boundary: KeyBoundary?, notation: KeyTextCodec) -> String? {
         guard let boundary, !boundary.rest.isEmpty else { return nil }
-        return notation.text(of: boundary.bytes)
+        return notation.formatKey(boundary.bytes)
     }
 
-    private func message(_ report: PartitioningReport, key: String?) -> NodeAPI.Partitions.Table {
+    private func encodeTablePartitions(_ report: PartitioningReport, key: String?) -> NodeAPI.Partitions.Table {
         let notation = report.notation
         return .init {
             ($0.table, $0.index) = (report.table, report.index)
             ($0.bornWith, $0.keyForm) = (report.initialCount, notation.form)
-            $0.place = key.flatMap(notation.bytes).map { Self.hexBoundary(KeyBoundary(key: $0)) }
-            $0.partitions = report.serving.map { self.message($0, notation) }
-            $0.underWay = report.inFlight.map { Self.message($0, notation) }
-            $0.history = report.history.map { Self.message($0, notation) }
-            $0.retired = report.retired.map { Self.message($0, report) }
-            $0.replicas = report.replicas.map { self.message($0, notation) }
+            $0.place = key.flatMap(notation.parseKey).map { Self.formatBoundaryAsHex(KeyBoundary(key: $0)) }
+            $0.partitions = report.serving.map { self.encodePartition($0, notation: notation) }
+            $0.underWay = report.inFlight.map { Self.encodeRepartition($0, notation: notation) }
+            $0.history = report.history.map { Self.encodeRepartition($0, notation: notation) }
+            $0.retired = report.retired.map { Self.encodeRetiredPartition($0, in: report) }
+            $0.replicas = report.replicas.map { self.encodeReplicaLoad($0, notation: notation) }
         }
     }
 
-    private func message(_ partition: PlacedPartition, _ notation: KeyNotation)
+    private func encodePartition(_ partition: PlacedPartition, notation: KeyTextCodec)
         -> NodeAPI.Partitions.Partition
     {
         .init {
-            ($0.from, $0.to) = Self.hexBounds(of: partition.range)
+            ($0.from, $0.to) = Self.formatRangeAsHex(partition.range)
             ($0.fromKey, $0.toKey) = Self.boundaryKeys(of: partition.range, notation: notation)
             $0.id = partition.id.number
-            $0.nodes = partition.replicas.map { self.name(of: $0.node) }
+            $0.nodes = partition.replicas.map { self.nodeName(of: $0.node) }
             guard let hot = self.core.node.reporter.hotPartition(partition.id) else { return }
             ($0.hotForNs, $0.obstacle) = (self.now.since(hot.since), .some(hot.blocker?.rawValue))
         }
     }
 
-    static func message(_ repartition: Repartition, _ notation: KeyNotation) -> NodeAPI.Succession {
+    static func encodeRepartition(_ repartition: Repartition, notation: KeyTextCodec) -> NodeAPI.Succession {
         .init {
-            ($0.from, $0.to) = Self.hexBounds(of: repartition.range)
+            ($0.from, $0.to) = Self.formatRangeAsHex(repartition.range)
             ($0.fromKey, $0.toKey) = Self.boundaryKeys(of: repartition.range, notation: notation)
             $0.kind = repartition.isMerge ? "merge" : "split"
             $0.parents = repartition.parents.map(\.number)
             $0.heirs = repartition.children.map(\.number)
-            $0.at = Self.hexBoundary(repartition.boundary)
-            $0.atKey = Self.keyText(at: repartition.boundary, notation: notation)
+            $0.at = Self.formatBoundaryAsHex(repartition.boundary)
+            $0.atKey = Self.formatBoundaryKey(at: repartition.boundary, notation: notation)
             ($0.cause, $0.phase) = ("\(repartition.cause)", "\(repartition.phase)")
             $0.beganAtNs = repartition.beganAt.nanoseconds
             $0.endedAtNs = repartition.endedAt?.nanoseconds
         }
     }
 
-    private static func message(_ retired: RetiredPartition, _ report: PartitioningReport)
+    private static func encodeRetiredPartition(_ retired: RetiredPartition, in report: PartitioningReport)
         -> NodeAPI.Partitions.Retired
     {
         let waits = [
@@ -120,39 +120,39 @@ extension NodeHost {
             ("triggers", !report.triggers.allSatisfy(retired.triggersDone.contains)),
         ]
         return .init {
-            ($0.from, $0.to) = Self.hexBounds(of: retired.range)
+            ($0.from, $0.to) = Self.formatRangeAsHex(retired.range)
             ($0.fromKey, $0.toKey) = Self.boundaryKeys(of: retired.range, notation: report.notation)
             ($0.id, $0.retiredAtNs) = (retired.id.number, retired.retiredAt.nanoseconds)
             $0.waitsFor = waits.filter(\.1).map(\.0)
         }
     }
 
-    private func message(_ replica: PartitioningReport.Replica, _ notation: KeyNotation)
+    private func encodeReplicaLoad(_ replica: PartitioningReport.Replica, notation: KeyTextCodec)
         -> NodeAPI.Partitions.Replica
     {
         .init {
-            ($0.id, $0.lead) = (replica.partition.number, replica.leaderState.map(Self.message))
-            guard let meter = replica.meter, let span = Self.loadPeriod(of: self.core.node) else {
+            ($0.id, $0.lead) = (replica.partition.number, replica.leaderState.map(Self.encodeLeaderState))
+            guard let meter = replica.meter, let span = Self.loadSamplingPeriod(of: self.core.node) else {
                 return
             }
-            let rate = { LoadRate.rate(halfUnits: $0, in: span) }
-            ($0.reads, $0.writes) = (meter.load(in: span).reads, meter.load(in: span).writes)
+            let rate = { LoadRate.milliunitsPerSecond(halfUnits: $0, in: span) }
+            ($0.reads, $0.writes) = (meter.loadRate(over: span).reads, meter.loadRate(over: span).writes)
             $0.othersMax = rate(meter.sketch.othersMax)
             $0.keys = meter.sketch.hottest.map { key, counter in
                 .init {
-                    $0.key = notation.partitionText(of: key)
+                    $0.key = notation.formatPartitionKey(of: key)
                     ($0.most, $0.least) = (rate(counter.count), rate(counter.count - counter.error))
                 }
             }
         }
     }
 
-    private static func message(_ lead: PartitioningReport.LeaderState) -> NodeAPI.Partitions.Lead {
+    private static func encodeLeaderState(_ lead: PartitioningReport.LeaderState) -> NodeAPI.Partitions.Lead {
         .init {
             ($0.term, $0.items, $0.bytes) = (lead.term, lead.items, lead.bytes)
             ($0.hasShards, $0.hasConflicts) = (lead.hasShards, lead.hasConflicts)
-            switch lead.middle {
-            case .at(let boundary): $0.middle = Self.hexBoundary(boundary)
+            switch lead.midpoint {
+            case .at(let boundary): $0.middle = Self.formatBoundaryAsHex(boundary)
             case .blocked(let blocker): $0.obstacle = blocker.rawValue
             case nil: break
             }

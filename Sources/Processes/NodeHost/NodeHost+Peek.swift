@@ -13,16 +13,16 @@ extension NodeHost {
     /// The largest item to return, which is above the size that a cache reports for its own items.
     private static let peekedBytesMax = 16 << 10
 
-    func peek(_ request: NodeAPI.PeekRequest) throws(APIError) -> NodeAPI.Peek {
+    func readItemsUnmetered(_ request: NodeAPI.PeekRequest) throws(APIError) -> NodeAPI.Peek {
         guard request.items.count <= Self.peekedMax else {
             throw APIError(400, "'items' must be a list of up to \(Self.peekedMax)")
         }
-        return .init { $0.items = request.items.map(self.storedItem) }
+        return .init { $0.items = request.items.map(self.readStoredItem) }
     }
 
-    private func storedItem(_ wanted: NodeAPI.PeekRequest.Item) -> NodeAPI.Peek.Item? {
+    private func readStoredItem(_ wanted: NodeAPI.PeekRequest.Item) -> NodeAPI.Peek.Item? {
         let now = self.now
-        guard let key = try? ItemJSON.read(wanted.key.serialized()),
+        guard let key = try? ItemJSON.parseItem(wanted.key.serialized()),
             let led = self.core.node.reporter.peek(at: key, of: wanted.table, now: now)
         else { return nil }
         guard let record = led else { return .init { $0.item = .null } }
@@ -30,7 +30,7 @@ extension NodeHost {
             $0.stamp = "\(record.timestamp.time).\(record.timestamp.region.rank)"
             $0.region = self.name(ofRegion: record.timestamp.region)
             guard $0.stamp != wanted.stamp, record.size <= Self.peekedBytesMax else { return }
-            $0.item = record.item.map(Self.json) ?? .null
+            $0.item = record.item.map(Self.encodeItem) ?? .null
         }
     }
 }

@@ -8,27 +8,27 @@ extension NodeHost {
     /// The most endangered groups that a report lists.
     private static let namedMax = 20
 
-    func replicaReport(_ request: NodeAPI.CopiesRequest) -> NodeAPI.Copies {
+    func reportReplicaHealth(_ request: NodeAPI.CopiesRequest) -> NodeAPI.Copies {
         let now = self.now
         let led = self.core.node.reporter.groupRedundancy(now: now)
         return .init {
             $0.incarnation = self.core.node.incarnation
             $0.catalogVersion = self.core.node.catalogVersion
             ($0.groups, $0.led) = (self.core.node.reporter.groupIDs.map(\.number), led.map(\.id.number))
-            $0.refills = self.core.node.reporter.rebuildProgress(in: led).map(self.message)
+            $0.refills = self.core.node.reporter.rebuildProgress(in: led).map(self.encodeRebuildProgress)
             if let nodes = request.losing?.split(separator: ",").compactMap(self.nodeID) {
                 let alive = (request.alive ?? "").split(separator: ",").compactMap(self.parseReplicaID)
-                let lost = led.map { $0.corrected(by: alive) }.filter {
+                let lost = led.map { $0.applyingIncarnations(alive) }.filter {
                     !$0.survives(losing: nodes)
                 }
                 $0.endangered = .init {
                     $0.count = lost.count
-                    $0.groups = lost.prefix(Self.namedMax).map { self.message($0, without: nodes) }
+                    $0.groups = lost.prefix(Self.namedMax).map { self.encodeGroupRedundancy($0, without: nodes) }
                 }
             }
             $0.accounts = request.groups?.split(separator: ",").compactMap { UInt64($0) }
                 .compactMap { self.core.node.reporter.leadershipStatus(of: PartitionID($0), now: now) }
-                .map(self.message)
+                .map(self.encodeGroupLeadership)
         }
     }
 
@@ -42,9 +42,9 @@ extension NodeHost {
         return ReplicaID(node: node, incarnation: incarnation)
     }
 
-    private func message(_ rebuild: NodeRebuildProgress) -> NodeAPI.Copies.Refill {
+    private func encodeRebuildProgress(_ rebuild: NodeRebuildProgress) -> NodeAPI.Copies.Refill {
         .init {
-            $0.node = self.name(of: rebuild.replica.node)
+            $0.node = self.nodeName(of: rebuild.replica.node)
             $0.incarnation = rebuild.replica.incarnation
             ($0.placed, $0.sealed) = (rebuild.placed, rebuild.sealed)
             ($0.whole, $0.refilling) = (rebuild.inSync, rebuild.rebuilding)
@@ -52,7 +52,7 @@ extension NodeHost {
         }
     }
 
-    private func message(_ group: GroupRedundancy, without nodes: [NodeID]) -> NodeAPI.Copies.Group {
+    private func encodeGroupRedundancy(_ group: RaftGroupRedundancy, without nodes: [NodeID]) -> NodeAPI.Copies.Group {
         // Learners count too, because they vote once they are rebuilt.
         let lacking = group.copies.filter {
             $0.condition != .inSync && !nodes.contains($0.replica.node)
@@ -63,20 +63,20 @@ extension NodeHost {
             ($0.left, $0.needed) = (group.inSyncVoterCount(excluding: nodes), group.majority)
             $0.lacking = lacking.map { copy in
                 .init {
-                    $0.node = self.name(of: copy.replica.node)
+                    $0.node = self.nodeName(of: copy.replica.node)
                     $0.condition = copy.condition.rawValue
                 }
             }
         }
     }
 
-    private func message(_ account: GroupLeadershipStatus) -> NodeAPI.Copies.Account {
+    private func encodeGroupLeadership(_ status: GroupLeadershipStatus) -> NodeAPI.Copies.Account {
         .init {
-            ($0.id, $0.name) = (account.id.number, self.core.node.reporter.name(of: account.id))
-            ($0.leader, $0.held) = (account.leader.map(self.name(of:)), account.isHosted)
-            $0.silentMs = account.leaderlessFor.map { $0 / 1_000_000 }
-            $0.voters = account.voters.map { voter in
-                .init { ($0.node, $0.incarnation) = (self.name(of: voter.node), voter.incarnation) }
+            ($0.id, $0.name) = (status.id.number, self.core.node.reporter.name(of: status.id))
+            ($0.leader, $0.held) = (status.leader.map(self.nodeName(of:)), status.isHosted)
+            $0.silentMs = status.leaderlessFor.map { $0 / 1_000_000 }
+            $0.voters = status.voters.map { voter in
+                .init { ($0.node, $0.incarnation) = (self.nodeName(of: voter.node), voter.incarnation) }
             }
         }
     }

@@ -13,25 +13,25 @@ extension NodeHost {
     /// Windows of lag that are reported, in seconds.
     static let lagWindows = [10, 60]
 
-    func lag(_: NoParameters) -> NodeAPI.Lag {
+    func reportReplicationLag(_: NoParameters) -> NodeAPI.Lag {
         let (now, own) = (self.now, self.region.name)
         var report = NodeAPI.Lag()
         for seconds in Self.lagWindows {
             for lag in self.core.node.reporter.inboundLag(lastSeconds: seconds, now: now) {
-                var entry = self.inboundLag(lag.histogram, of: lag.table, from: lag.source, seconds: seconds)
-                entry.untilSent = Self.buckets(lag.untilSent)
+                var entry = self.encodeInboundLag(lag.histogram, of: lag.table, from: lag.source, seconds: seconds)
+                entry.untilSent = Self.encodeHistogram(lag.untilSent)
                 report.inbound.append(entry)
             }
             for lag in self.core.node.reporter.indexLag(lastSeconds: seconds, now: now) {
                 let name = "\(lag.table)/\(lag.index)"
-                let entry = self.inboundLag(lag.histogram, of: name, from: self.member.region, seconds: seconds)
+                let entry = self.encodeInboundLag(lag.histogram, of: name, from: self.member.region, seconds: seconds)
                 report.indexes.inbound.append(entry)
                 guard seconds == Self.lagWindows[0] else { continue }
                 let backlog = NodeAPI.Lag.Outbound {
                     ($0.table, $0.source, $0.destination) = (name, own, own)
                     $0.backlogChanges = lag.backlogEntries
                     ($0.led, $0.partitions) = (lag.partitionsLed, lag.partitions)
-                    $0.watermarkAgeUs = lag.oldest / 1_000
+                    $0.watermarkAgeUs = lag.oldestBatchAge / 1_000
                 }
                 report.indexes.outbound.append(backlog)
             }
@@ -47,7 +47,7 @@ extension NodeHost {
         return report
     }
 
-    private func inboundLag(
+    private func encodeInboundLag(
         _ histogram: Histogram,
         of table: String,
         from source: RegionID,
@@ -59,29 +59,29 @@ extension NodeHost {
             ($0.source, $0.destination) = (self.name(ofRegion: source), self.region.name)
             ($0.p50Us, $0.p90Us) = (summary.p50 / 1_000, summary.p90 / 1_000)
             ($0.p99Us, $0.maxUs) = (summary.p99 / 1_000, summary.max / 1_000)
-            $0.histogram = Self.buckets(histogram)
+            $0.histogram = Self.encodeHistogram(histogram)
         }
     }
 
-    private static func buckets(_ histogram: Histogram) -> [[UInt64]] {
+    private static func encodeHistogram(_ histogram: Histogram) -> [[UInt64]] {
         histogram.nonEmptyBuckets.map { [UInt64($0.bucket), UInt64($0.count)] }
     }
 
-    func digests(_ request: NodeAPI.DigestsRequest) throws(APIError) -> NodeAPI.Digests {
+    func reportPartitionDigests(_ request: NodeAPI.DigestsRequest) throws(APIError) -> NodeAPI.Digests {
         let now = self.now
         guard let digests = self.core.node.reporter.digests(of: request.table, now: now) else {
             throw APIError(404, "no table '\(request.table)' in this region")
         }
-        return .init { $0.partitions = digests.map(self.message) }
+        return .init { $0.partitions = digests.map(self.encodePartitionDigest) }
     }
 
-    func digestKeys(_ request: NodeAPI.DigestKeysRequest) throws(APIError) -> NodeAPI.DigestKeys {
-        let end = request.to.flatMap(Self.parseBoundary)
-        guard let keys = Self.parseBoundary(request.from).flatMap({ KeyRange(start: $0, end: end) })
+    func reportKeyDigests(_ request: NodeAPI.DigestKeysRequest) throws(APIError) -> NodeAPI.DigestKeys {
+        let end = request.to.flatMap(Self.parseKeyBoundary)
+        guard let keys = Self.parseKeyBoundary(request.from).flatMap({ KeyRange(start: $0, end: end) })
         else {
             throw APIError(400, "the query must name keys: &from=HEX&to=HEX")
         }
-        let slice: (keys: [DigestKey], next: KeyBoundary?)?
+        let slice: (keys: [ItemDigestEntry], next: KeyBoundary?)?
         do throws(StoreError) {
             slice = try self.core.node.reporter.digestKeys(keys, of: PartitionID(request.partition))
         } catch {
@@ -89,45 +89,45 @@ extension NodeHost {
         }
         guard let slice else { throw APIError(404, "no partition with these keys is led here") }
         return .init {
-            $0.keys = slice.keys.map(self.message)
-            $0.next = slice.next.map(Self.hexBoundary)
+            $0.keys = slice.keys.map(self.encodeKeyDigest)
+            $0.next = slice.next.map(Self.formatBoundaryAsHex)
         }
     }
 
-    private func message(_ digest: PartitionDigest) -> NodeAPI.Digests.Partition {
+    private func encodePartitionDigest(_ digest: PartitionDigest) -> NodeAPI.Digests.Partition {
         .init {
             ($0.id, $0.leader) = (digest.id.number, digest.isLeader)
-            ($0.from, $0.to) = Self.hexBounds(of: digest.range)
-            $0.digest = Self.hex(digest.total)
-            $0.cuts = digest.buckets.dropFirst().map { Self.hexBoundary($0.start) }
-            $0.buckets = digest.buckets.map { Self.hex($0.sum) }
+            ($0.from, $0.to) = Self.formatRangeAsHex(digest.range)
+            $0.digest = Self.formatHex(digest.total)
+            $0.cuts = digest.buckets.dropFirst().map { Self.formatBoundaryAsHex($0.start) }
+            $0.buckets = digest.buckets.map { Self.formatHex($0.sum) }
             ($0.items, $0.bytes) = (digest.items, digest.bytes)
         }
     }
 
-    private func message(_ key: DigestKey) -> NodeAPI.DigestKeys.Key {
+    private func encodeKeyDigest(_ key: ItemDigestEntry) -> NodeAPI.DigestKeys.Key {
         .init {
-            ($0.key, $0.time) = (Self.json(key.key), key.timestamp.time)
+            ($0.key, $0.time) = (Self.encodeItem(key.key), key.timestamp.time)
             ($0.rank, $0.region) = (key.timestamp.region.rank, self.name(ofRegion: key.timestamp.region))
-            ($0.deleted, $0.hash) = (key.isDeleted, Self.hex(key.hash))
+            ($0.deleted, $0.hash) = (key.isDeleted, Self.formatHex(key.hash))
         }
     }
 
-    private static func hex(_ value: UInt64) -> String {
+    private static func formatHex(_ value: UInt64) -> String {
         let digits = String(value, radix: 16)
         return String(repeating: "0", count: 16 - digits.count) + digits
     }
 
-    static func hexBoundary(_ boundary: KeyBoundary) -> String { Self.hex(boundary.bytes) }
+    static func formatBoundaryAsHex(_ boundary: KeyBoundary) -> String { Self.formatHex(boundary.bytes) }
 
-    static func parseBoundary(_ hex: String) -> KeyBoundary? {
+    static func parseKeyBoundary(_ hex: String) -> KeyBoundary? {
         guard let bytes = Self.parseHex(hex), (8...8 + KeyBoundary.restBytesMax).contains(bytes.count)
         else { return nil }
         return KeyBoundary(key: bytes)
     }
 
     /// Formats bytes as two hex digits each.
-    private static func hex(_ bytes: [UInt8]) -> String {
+    private static func formatHex(_ bytes: [UInt8]) -> String {
         let digits = Array("0123456789abcdef".utf8)
         return String(
             decoding: bytes.flatMap { [digits[Int($0 >> 4)], digits[Int($0 & 15)]] },
@@ -135,7 +135,7 @@ extension NodeHost {
         )
     }
 
-    /// Parses the output of ``hex(_:)``, or returns nil if the text is malformed.
+    /// Parses the output of ``formatHex(_:)``, or returns nil if the text is malformed.
     private static func parseHex(_ hex: String) -> [UInt8]? {
         let digits = hex.utf8.compactMap { Character(UnicodeScalar($0)).hexDigitValue }
         guard digits.count == hex.utf8.count, digits.count % 2 == 0 else { return nil }
@@ -144,7 +144,7 @@ extension NodeHost {
         }
     }
 
-    static func json(_ item: Item) -> JSONValue {
+    static func encodeItem(_ item: Item) -> JSONValue {
         (try? JSONValue(parsing: ResponseEncoder.encode(item))) ?? .null
     }
 }

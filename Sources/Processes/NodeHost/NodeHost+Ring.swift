@@ -6,7 +6,7 @@ import Primitives
 
 /// Reports this node's view of how far the region's replicas are from their hash ring placement.
 extension NodeHost {
-    func ringReport(_ request: NodeAPI.RingRequest) -> NodeAPI.Ring {
+    func reportHashRing(_ request: NodeAPI.RingRequest) -> NodeAPI.Ring {
         let now = self.now
         let ring = self.core.node.reporter.ringStatus(now: now)
         return .init {
@@ -18,7 +18,7 @@ extension NodeHost {
             ($0.leads, $0.leadsForOthers) = (ring.leads, ring.leadsForOthers)
             $0.mayStop = ring.mayStop
             $0.heardByAll = self.core.node.reporter.reachability(now: now) == .byAll
-            $0.waitsFor = ring.waitsFor.map(self.name(of:))
+            $0.waitsFor = ring.waitsFor.map(self.nodeName(of:))
             $0.members = ring.members.map { member in
                 .init {
                     ($0.id, $0.phase) = (member.node.index, member.phase.description)

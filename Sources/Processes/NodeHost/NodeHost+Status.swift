@@ -11,18 +11,18 @@ import Topology
 
 /// Builds the node's status report.
 extension NodeHost {
-    func status(_: NoParameters) -> NodeAPI.Status {
+    func reportStatus(_: NoParameters) -> NodeAPI.Status {
         let report = self.core.node.reporter.status(now: self.now)
         let usage = ProcessUsage.current()
         // Skew is measured by the difference of these two, so they are read back to back.
         let now = self.loop.now
-        let wall = self.wallClock.now(now)
+        let wall = self.wallClock.now(monotonic: now)
         return .init {
             ($0.node, $0.region, $0.zone) = (self.member.name, self.region.name, self.member.zone)
             ($0.pid, $0.incarnation, $0.ready) = (getpid(), report.incarnation, report.isReady)
             $0.uptimeMs = (now - self.startedAt) / 1_000_000
             ($0.wallTimeNs, $0.monotonicNs) = (wall.nanoseconds, now)
-            $0.exactZeroNs = SkewedClock.wallTimeAtZero(origin: self.loop.origin)
+            $0.exactZeroNs = SkewedClock.monotonicEpoch(origin: self.loop.origin)
             $0.residentBytes = usage.residentBytes
             $0.storeBytes = self.disk.memoryUsage.map { memory in
                 .init {
@@ -40,20 +40,20 @@ extension NodeHost {
             $0.clock.driftPpm = self.wallClock.settings.driftPPM
             $0.greatestStampNs = report.latestTimestamp
             $0.pausedReplication =
-                self.names(report.paused)
+                self.regionNames(of: report.pausedRegions)
                 + report.pausedTables.map { "\(self.name(ofRegion: $0.region)) of \($0.table)" }
-            $0.catalog.leader = report.catalogLeader.map(self.name(of:))
+            $0.catalog.leader = report.catalogLeader.map(self.nodeName(of:))
             $0.catalog.term = report.catalogTerm
             $0.catalog.version = self.core.node.catalogVersion
-            $0.peers = report.peers.map(self.message)
+            $0.peers = report.peers.map(self.encodePeerStatus)
             $0.unreached = self.topology.presentNodes
                 .filter { $0.id != self.member.id && !self.network.isConnected(to: $0.id) }
                 .map(\.name)
             ($0.groups.total, $0.groups.leading) = (report.groups, report.leading)
-            $0.tables = report.tables.map(self.message)
-            $0.strongTables = report.strongTables.map(self.message)
+            $0.tables = report.tables.map(self.encodeTableStatus)
+            $0.strongTables = report.strongTables.map(self.encodeMRSCTable)
             $0.ring = report.ring.map { node, share in
-                .init { ($0.node, $0.share) = (self.name(of: node), Double(share) / 1e6) }
+                .init { ($0.node, $0.share) = (self.nodeName(of: node), Double(share) / 1e6) }
             }
         }
     }
@@ -66,27 +66,27 @@ extension NodeHost {
         }
     }
 
-    private func message(_ peer: NodeStatus.Peer) -> NodeAPI.Status.Peer {
+    private func encodePeerStatus(_ peer: NodeStatus.Peer) -> NodeAPI.Status.Peer {
         .init {
-            ($0.node, $0.connected) = (self.name(of: peer.node), peer.isConnected)
+            ($0.node, $0.connected) = (self.nodeName(of: peer.node), peer.isConnected)
             $0.clockOffsetNs = self.peerClocks.offset(of: peer.node, now: self.now)
             $0.lastHeardMs = peer.silence / 1_000_000
         }
     }
 
-    private func message(_ table: NodeStatus.Table) -> NodeAPI.Status.Table {
+    private func encodeTableStatus(_ table: NodeStatus.Table) -> NodeAPI.Status.Table {
         .init {
             ($0.name, $0.status) = (table.name, table.status)
-            ($0.replicas, $0.waitsFor) = (self.names(table.replicas), self.names(table.awaited))
+            ($0.replicas, $0.waitsFor) = (self.regionNames(of: table.replicas), self.regionNames(of: table.awaitedRegions))
             $0.partitions = table.partitions.enumerated().map { offset, partition in
                 .init {
                     ($0.id, $0.place) = (partition.id.number, offset + 1)
-                    $0.leader = partition.leader.map(self.name(of:))
+                    $0.leader = partition.leader.map(self.nodeName(of:))
                     ($0.role, $0.term) = (partition.role, partition.term)
                     ($0.commit, $0.applied) = (partition.commit, partition.applied)
                     ($0.items, $0.bytes) = (partition.items, partition.bytes)
                     $0.tombstones = partition.tombstones
-                    $0.members = partition.members.map { self.name(of: $0.node) }
+                    $0.members = partition.members.map { self.nodeName(of: $0.node) }
                 }
             }
             guard table.timeLeft != nil || table.isInaccessible else { return }
@@ -97,9 +97,9 @@ extension NodeHost {
         }
     }
 
-    func name(of node: NodeID) -> String { self.topology.node(node).name }
+    func nodeName(of node: NodeID) -> String { self.topology.node(node).name }
 
     func name(ofRegion region: RegionID) -> String { self.topology.region(region).name }
 
-    func names(_ regions: [RegionID]) -> [String] { regions.map(self.name(ofRegion:)) }
+    func regionNames(of regions: [RegionID]) -> [String] { regions.map(self.name(ofRegion:)) }
 }

@@ -7,18 +7,18 @@ import Topology
 
 /// Reports the state of MRSC tables, and checks that all nodes support them.
 extension NodeHost {
-    func message(_ report: StrongTableReport) -> NodeAPI.StrongTable {
+    func encodeMRSCTable(_ report: StrongTableReport) -> NodeAPI.StrongTable {
         .init {
-            ($0.name, $0.voters) = (report.name, self.names(report.voters))
+            ($0.name, $0.voters) = (report.name, self.regionNames(of: report.voters))
             $0.witness = report.witness.map(self.name(ofRegion:))
-            ($0.gone, $0.leaving) = (self.names(report.gone), self.names(report.leaving))
+            ($0.gone, $0.leaving) = (self.regionNames(of: report.gone), self.regionNames(of: report.leaving))
             $0.logs = report.logs.map { log -> NodeAPI.StrongTable.Log? in
                 guard let log else { return nil }
                 guard case .shared(let log) = log else { return .init { $0.over = true } }
                 return .init {
                     $0.leader = .some(log.leader.map(self.name(ofRegion:)))
                     ($0.term, $0.commit, $0.applied) = (log.term, log.commit, log.applied)
-                    ($0.heard, $0.level) = (self.names(log.reachable), log.isCaughtUp)
+                    ($0.heard, $0.level) = (self.regionNames(of: log.reachable), log.isCaughtUp)
                 }
             }
         }
@@ -26,16 +26,16 @@ extension NodeHost {
 
     /// Returns an error if the request creates or dissolves an MRSC table in a format that some
     /// node cannot read.
-    func formatRejection(ofMRSCUpdate request: UpdateTableRequest) -> ServiceError? {
-        let hasStrong = self.core.node.features.format ?? 0 >= Formats.strongTables
+    func unsupportedFormatError(forMRSCUpdate request: UpdateTableRequest) -> ServiceError? {
+        let hasStrong = self.core.node.features.format ?? 0 >= FormatVersions.strongTables
         let deletes = (request.replicas + [request.witness].compactMap { $0 }).contains {
             $0 == .delete(region: $0.region)
         }
         guard request.isStrong || hasStrong && deletes else { return nil }
         let (format, lack) =
             request.isStrong
-            ? (Formats.strongTables, "does not support MRSC tables")
-            : (Formats.survivors, "cannot convert an MRSC table to a single Region")
+            ? (FormatVersions.strongTables, "does not support MRSC tables")
+            : (FormatVersions.survivors, "cannot convert an MRSC table to a single Region")
         return self.outdatedNodeError(below: format, reason: lack, among: self.topology.presentNodes)
     }
 }

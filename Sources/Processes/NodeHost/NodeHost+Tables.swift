@@ -13,14 +13,14 @@ import Topology
 extension NodeHost {
     private static let versionsMax = 20
 
-    func tables(_: NoParameters) -> NodeAPI.TableDescriptions {
+    func describeTables(_: NoParameters) -> NodeAPI.TableDescriptions {
         .init {
             $0.catalogVersion = self.core.node.catalogVersion
-            $0.tables = self.core.node.reporter.tableOverviews(now: self.now).map(Self.message)
+            $0.tables = self.core.node.reporter.tableOverviews(now: self.now).map(Self.encodeTableOverview)
         }
     }
 
-    private static func message(_ table: TableOverview) -> NodeAPI.TableDescriptions.Table {
+    private static func encodeTableOverview(_ table: TableOverview) -> NodeAPI.TableDescriptions.Table {
         let response = try? JSONValue(parsing: ResponseEncoder.encode(.table(table.description)))
         return .init {
             $0.description = response?["Table"] ?? .null
@@ -36,32 +36,32 @@ extension NodeHost {
         }
     }
 
-    func item(_ request: ItemRequest) throws(APIError) -> NodeAPI.ItemHistory {
+    func reportItemVersions(_ request: ItemRequest) throws(APIError) -> NodeAPI.ItemHistory {
         var history = NodeAPI.ItemHistory()
         guard let table = self.core.node.table(named: request.table) else { return history }
         let regions = table.global?.replicas.map(\.region) ?? [self.region.id]
-        history.replicas = self.names(regions.filter { $0 != table.global?.strong?.witness })
+        history.replicas = self.regionNames(of: regions.filter { $0 != table.global?.strong?.witness })
         history.keySchema = table.schema.attributes
             .map { "\(String(decoding: $0.name, as: UTF8.self)) (\($0.type))" }
             .joined(separator: ", ")
-        guard let attributes = try? ItemJSON.read(request.key.serialized()),
+        guard let attributes = try? ItemJSON.parseItem(request.key.serialized()),
             let key = try? ItemKey(table.schema, keyAttributes: attributes)
         else { return history }
-        history.key = Self.json(key.keyItem(table.schema))
+        history.key = Self.encodeItem(key.keyOnlyItem(schema: table.schema))
         do throws(StoreError) {
             let versions = try self.core.node.reporter.versions(of: key, in: table.id, now: self.now)
-            history.current = versions?.current.map(self.version)
-            history.versions = versions?.all.prefix(Self.versionsMax).map(self.version)
+            history.current = versions?.current.map(self.encodeItemVersion)
+            history.versions = versions?.all.prefix(Self.versionsMax).map(self.encodeItemVersion)
         } catch {
             throw APIError(500, error.message)
         }
         return history
     }
 
-    private func version(_ record: ItemRecord) -> StoredVersion {
+    private func encodeItemVersion(_ record: ItemRecord) -> StoredVersion {
         let timestamp = record.timestamp
         return .init {
-            $0.item = record.item.map(Self.json) ?? .null
+            $0.item = record.item.map(Self.encodeItem) ?? .null
             $0.timestamp = "\(timestamp.time).\(timestamp.region.rank)"
             ($0.writtenAtMs, $0.writtenIn) = (
                 timestamp.time / 1_000_000, self.name(ofRegion: timestamp.region)

@@ -8,9 +8,9 @@ import Topology
 
 /// Reports the transactions that the node has coordinated or received.
 extension NodeHost {
-    func transactions(_: NoParameters) -> NodeAPI.Transactions {
+    func reportTransactions(_: NoParameters) -> NodeAPI.Transactions {
         let report = self.core.node.reporter.transactionReport(now: self.now)
-        let startedAt = SkewedClock.wallTimeAtZero(origin: self.loop.origin) &+ self.startedAt
+        let startedAt = SkewedClock.monotonicEpoch(origin: self.loop.origin) &+ self.startedAt
         return .init {
             ($0.region, $0.startedAtNs) = (self.region.name, startedAt)
             $0.completeSinceNs = max(startedAt, report.completeSince)
@@ -21,21 +21,21 @@ extension NodeHost {
                     ($0.conflicts, $0.recovered) = (table.conflicts, table.recovered)
                 }
             }
-            $0.held = report.held.map { held in
+            $0.held = report.stuckIntents.map { held in
                 .init {
                     ($0.partition, $0.waitsFor) = (held.partition, held.waitsFor)
                     ($0.items, $0.ageNs) = (held.items, held.age)
                 }
             }
-            $0.arrivals = report.arrivals.entries.map(self.message)
+            $0.arrivals = report.arrivals.entries.map(self.encodeTransactionArrival)
             $0.forgotten = report.arrivals.hasEvicted
             $0.readsForgotten = report.arrivals.hasEvictedReads
         }
     }
 
-    private func message(_ entry: TransactionArrivals.Entry) -> NodeAPI.Transactions.Arrival {
+    private func encodeTransactionArrival(_ entry: RemoteTransactionTracker.Entry) -> NodeAPI.Transactions.Arrival {
         // A transaction began before its first item arrived, even if its region's clock is ahead.
-        let (id, zero) = (entry.transaction.id, SkewedClock.wallTimeAtZero(origin: self.loop.origin))
+        let (id, zero) = (entry.transaction.id, SkewedClock.monotonicEpoch(origin: self.loop.origin))
         return .init {
             ($0.id, $0.source) = (id.text, self.name(ofRegion: entry.source))
             $0.beganNs = entry.first.map { min(id.time, zero &+ $0.nanoseconds) } ?? id.time

@@ -7,12 +7,12 @@ import Topology
 
 /// Reports the progress of triggers in the partitions that this node leads.
 extension NodeHost {
-    func triggers(_: NoParameters) -> NodeAPI.Triggers {
+    func reportTriggers(_: NoParameters) -> NodeAPI.Triggers {
         let progress = self.triggerProgress
         return .init {
             ($0.triggers, $0.readers) = (progress.triggers, progress.readers)
             ($0.region, $0.catalogVersion) = (self.region.name, self.core.node.catalogVersion)
-            $0.calls = self.core.node.reporter.triggerJournal.entries.map(self.message)
+            $0.calls = self.core.node.reporter.triggerJournal.entries.map(self.encodeTriggerCall)
         }
     }
 
@@ -25,14 +25,14 @@ extension NodeHost {
                     ($0.function, $0.enabled) = (settings.function, settings.isEnabled)
                     ($0.ended, $0.deleted) = (known.hasEnded, known.isOrphaned)
                     $0.partitions = known.partitions
-                    $0.warnings = self.warnings(about: known.description.trigger)
+                    $0.warnings = self.triggerWarnings(for: known.description.trigger)
                 }
             }
-            $0.readers = self.core.node.reporter.triggerReports(now: self.now).map(self.message)
+            $0.readers = self.core.node.reporter.triggerReports(now: self.now).map(self.encodeTriggerProgress)
         }
     }
 
-    private func warnings(about trigger: Trigger) -> [String]? {
+    private func triggerWarnings(for trigger: Trigger) -> [String]? {
         var warnings: [String] = []
         if case .time = trigger.start, trigger.export == nil {
             warnings.append(
@@ -50,7 +50,7 @@ extension NodeHost {
         return warnings.isEmpty ? nil : warnings
     }
 
-    private func message(_ call: TriggerJournal.Entry) -> NodeAPI.TriggerCall {
+    private func encodeTriggerCall(_ call: TriggerInvocationLog.Entry) -> NodeAPI.TriggerCall {
         // The core's copy of the origin is stable, so every report gives a call the same time.
         let zero = self.core.node.exactClockZero ?? 0
         return .init {
@@ -60,18 +60,18 @@ extension NodeHost {
         }
     }
 
-    private func message(_ report: TriggerReport) -> NodeAPI.TriggerReader {
+    private func encodeTriggerProgress(_ report: TriggerReport) -> NodeAPI.TriggerReader {
         let now = self.loop.now
-        let wall = self.wallClock.now(now).nanoseconds
-        let account = report.counters
+        let wall = self.wallClock.now(monotonic: now).nanoseconds
+        let counters = report.counters
         // After the clock is set back, changes lie in its future, but they are still waiting.
         let waited = report.waitingSince.map { now - min(now, $0.nanoseconds) } ?? 0
         return .init {
             ($0.id, $0.partition) = (report.id.text, report.partition.number)
-            ($0.taken, $0.abandoned) = (account.processed, account.abandoned)
-            ($0.skipped, $0.failedCalls) = (account.skipped, account.failedCalls)
-            ($0.lastError, $0.reportError) = (account.lastError, account.reportError)
-            $0.hasMissed = account.hasMissed
+            ($0.taken, $0.abandoned) = (counters.processed, counters.abandoned)
+            ($0.skipped, $0.failedCalls) = (counters.skipped, counters.failedCalls)
+            ($0.lastError, $0.reportError) = (counters.lastError, counters.reportError)
+            $0.hasMissed = counters.hasMissed
             ($0.waiting, $0.failures) = (report.waiting, report.failures)
             ($0.isBehind, $0.isCurrent) = (report.isBehind, report.isCurrent)
             $0.oldestAgeNs = report.oldest.map { max(waited, wall - min(wall, $0.nanoseconds)) }

@@ -5,17 +5,17 @@ import Topology
 
 /// Reports consumed and provisioned capacity.
 extension NodeHost {
-    func usage(_ request: NodeAPI.UsageRequest, _ reply: RouteReply<NodeAPI.Usage>) {
-        if request.boot == self.startedAt { self.usagePages.drop(through: request.through ?? 0) }
-        if self.usagePages.hasRoom {
-            self.usagePages.add(
-                self.core.node.takeUsage(withKeys: request.keys == true),
-                self.server.takeRequestCounts(),
+    func reportUsage(_ request: NodeAPI.UsageRequest, reply: RouteReply<NodeAPI.Usage>) {
+        if request.boot == self.startedAt { self.usageBuffer.dropAcknowledged(through: request.through ?? 0) }
+        if self.usageBuffer.hasRoom {
+            self.usageBuffer.appendPage(
+                usage: self.core.node.takeUsage(withKeys: request.keys == true),
+                requests: self.server.takeRequestCounts(),
                 regionName: { self.topology.region($0).name },
                 tableName: { self.core.node.reporter.tableName(of: $0) }
             )
         }
-        let response = self.usagePages.response(
+        let response = self.usageBuffer.encodeResponse(
             boot: self.startedAt,
             catalogVersion: self.core.node.catalogVersion,
             backfills: self.core.node.reporter.indexBackfillProgress(now: self.now)
@@ -23,14 +23,14 @@ extension NodeHost {
         reply.send(encoded: response)
     }
 
-    func resources(_: NoParameters) -> NodeAPI.Resources {
+    func reportCapacitySettings(_: NoParameters) -> NodeAPI.Resources {
         .init {
             $0.catalogVersion = self.core.node.catalogVersion
-            $0.resources = self.core.node.reporter.resourceReports().map(Self.message)
+            $0.resources = self.core.node.reporter.resourceReports().map(Self.encodeCapacitySettings)
         }
     }
 
-    private static func message(_ report: ResourceReport) -> NodeAPI.Resource {
+    private static func encodeCapacitySettings(_ report: TableCapacityReport) -> NodeAPI.Resource {
         let capacity = report.capacity
         let (units, warm, maxima) = (capacity.provisioned, capacity.warm, capacity.maxima)
         return .init {

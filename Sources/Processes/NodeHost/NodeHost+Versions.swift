@@ -15,7 +15,7 @@ extension NodeHost {
                 ($0.oldest, $0.written, $0.newest) = (own.oldest, own.written, own.newest)
             }
             $0.agreed = self.topology.nodes.compactMap { node in
-                guard let format = self.network.format(with: node.id) else { return nil }
+                guard let format = self.network.negotiatedFormat(with: node.id) else { return nil }
                 return .init { ($0.node, $0.format) = (node.name, format) }
             }
             $0.refusals = self.network.rejections.count
@@ -27,7 +27,7 @@ extension NodeHost {
         guard let node = self.topology.node(named: request.node),
             request.ms <= Self.drainMillisecondsMax
         else { throw APIError(400, "'node' must name a node, and 'ms' be at most ten minutes") }
-        self.submit(.drain(node.id, until: self.now + .milliseconds(request.ms)))
+        self.submitEvent(.drain(node.id, until: self.now + .milliseconds(request.ms)))
         return .init { $0.leading = self.core.node.transferableCount }
     }
 }

@@ -28,8 +28,8 @@ public struct NodeHostError: Error, CustomStringConvertible, Sendable {
 ///
 /// The host turns bytes and time into events for the core, and the core's effects into writes and
 /// sends; it makes no decisions itself. A request such as PutItem enters through ``NodeHTTPServer``
-/// and `submit`. At the end of each loop turn, the host commits the core's writes to disk and only
-/// then sends its messages and responses.
+/// and `submitEvent`. At the end of each loop turn, the host commits the core's writes to disk and
+/// only then sends its messages and responses.
 ///
 /// Everything runs on the thread that calls ``run(_:)``, so the class is deliberately not
 /// `Sendable`.
@@ -43,8 +43,8 @@ public final class NodeHost {
     let options: NodeOptions
     let member: Topology.Node
     let isSynced: Bool
-    let secrets: NodeKeys
-    @exclusivity(unchecked) var core: NodeLoop
+    let secrets: NodeEncryptionKeys
+    @exclusivity(unchecked) var core: NodeEventLoop
     private(set) var disk: NodeDisk
     private(set) var applyLog: ApplyLog?
     @exclusivity(unchecked) private(set) var tracer: NodeTracer?
@@ -52,19 +52,19 @@ public final class NodeHost {
     @exclusivity(unchecked) private var effects: [Effect] = []
     private(set) lazy var network = self.makeNetwork()
     private(set) lazy var server = self.makeServer()
-    private lazy var peerLanes = PeerAdmissionLanes(
+    private lazy var peerLanes = PeerAdmissionControl(
         self.loop,
         nodes: self.topology.nodes.count,
         bytesRead: { [unowned self] in self.disk.bytesRead },
-        backlog: { [unowned self] in self.network.backlog(to: $0) }
+        backlog: { [unowned self] in self.network.unsentBytes(to: $0) }
     )
     private lazy var functions = self.makeTriggerInvoker()
     @exclusivity(unchecked) var wallClock: SkewedClock
-    @exclusivity(unchecked) var probes: ProbeTable
+    @exclusivity(unchecked) var probes: PendingLinkProbes
     @exclusivity(unchecked) var arrivals = ProbeArrivalTable()
-    @exclusivity(unchecked) var peerClocks = PeerClocks()
-    @exclusivity(unchecked) var usagePages = UsagePages()
-    var lastChanges: SerializedChanges?
+    @exclusivity(unchecked) var peerClocks = PeerClockOffsets()
+    @exclusivity(unchecked) var usageBuffer = UsageReportBuffer()
+    var lastChanges: CachedReplicationReport?
     /// Whether a copy of the item store is in progress.
     var isCopying = false
     /// The events that set the current replication faults, which are replayed to a replacement
@@ -78,7 +78,7 @@ public final class NodeHost {
     @exclusivity(unchecked) private var hasCommitted = false
     private var needsTrim = true
     /// Fires at the core's next deadline; a stalled turn leaves it unarmed until the commit.
-    @exclusivity(unchecked) private var tickAlarm: LoopAlarm?
+    @exclusivity(unchecked) private var tickAlarm: PreciseTimer?
     /// When a turn's commit first failed; no effect leaves the node until that commit succeeds.
     @exclusivity(unchecked) private var stalledSince: UInt64?
 
@@ -130,29 +130,29 @@ public final class NodeHost {
         self.wallClock = SkewedClock(member.clock)
         self.startedAt = self.loop.now
         // A clock drift in the topology counts from the node's start.
-        self.wallClock.set(member.clock, monotonic: self.startedAt)
-        self.probes = ProbeTable(startedAt: self.startedAt)
-        self.secrets = try NodeKeys(options, self.topology)
+        self.wallClock.setSkew(member.clock, monotonic: self.startedAt)
+        self.probes = PendingLinkProbes(startedAt: self.startedAt)
+        self.secrets = try NodeEncryptionKeys(options, self.topology)
         self.loop.hostDirectory = self.secrets.hosts
         let (keys, now) = (self.secrets.storage, self.loop.now)
-        let opened = try Self.open(options, found, self.topology, member, keys, now: now)
+        let opened = try Self.openNode(options: options, membership: found, topology: self.topology, member: member, keys: keys, now: now)
         self.disk = opened.disk
-        self.core = NodeLoop(opened.node)
+        self.core = NodeEventLoop(opened.node)
     }
 
-    private struct OpenedNode: ~Copyable {
+    private struct NodeAndDisk: ~Copyable {
         var disk: NodeDisk
         var node: Node
     }
 
-    private static func open(
-        _ options: NodeOptions,
-        _ found: NodeMembershipLoader,
-        _ topology: Topology,
-        _ member: Topology.Node,
-        _ keys: Keychain?,
+    private static func openNode(
+        options: NodeOptions,
+        membership found: NodeMembershipLoader,
+        topology: Topology,
+        member: Topology.Node,
+        keys: Keychain?,
         now: UInt64
-    ) throws(NodeHostError) -> OpenedNode {
+    ) throws(NodeHostError) -> NodeAndDisk {
         do throws(StoreError) {
             let instant = Instant(nanoseconds: now)
             let known = found.storedIdentity
@@ -168,12 +168,12 @@ public final class NodeHost {
                 let disk = try NodeDisk.none
                 let settings = NodeSettings(options, found.membership, topology, member, 0)
                 let node = try Node(settings: settings, storage: disk.storage, now: instant)
-                return OpenedNode(disk: disk, node: node)
+                return NodeAndDisk(disk: disk, node: node)
             }
             let incarnation = known?.incarnation ?? 1
             let disk = try NodeDisk(
                 options.data,
-                Self.identity(options, found.membership, incarnation),
+                Self.makeStoreIdentity(options: options, membership: found.membership, incarnation: incarnation),
                 create: known == nil,
                 isSynced: topology.durability == .disk,
                 keys: keys,
@@ -181,16 +181,16 @@ public final class NodeHost {
             )
             let settings = NodeSettings(options, found.membership, topology, member, incarnation)
             let node = try Node(settings: settings, storage: disk.storage, now: instant)
-            return OpenedNode(disk: disk, node: node)
+            return NodeAndDisk(disk: disk, node: node)
         } catch {
             throw NodeHostError(error)
         }
     }
 
-    private static func identity(
-        _ options: NodeOptions,
-        _ membership: ClusterMembership,
-        _ incarnation: UInt32
+    private static func makeStoreIdentity(
+        options: NodeOptions,
+        membership: ClusterMembership,
+        incarnation: UInt32
     ) -> StoreIdentity {
         StoreIdentity(
             cluster: options.cluster,
@@ -220,24 +220,24 @@ public final class NodeHost {
                     $0 != self.member.region
                 }
                 self.replicationFaultEvents = [.pauseReplication(to: others)]
-                self.submit(.pauseReplication(to: others))
+                self.submitEvent(.pauseReplication(to: others))
             }
-            if self.options.startsTogether || self.electsAtOnce { self.submit(.startedTogether) }
-            self.readKeys()
+            if self.options.startsTogether || self.electsAtOnce { self.submitEvent(.startedTogether) }
+            self.loadKMSKeys()
             self.loop.acceptsOwnUserOnly = self.topology.security.inside == .closed
             self.server.rejectsBrowsers = self.topology.security.inside == .closed
             try self.network.start()
-            try self.server.listen(port: self.port(self.member.clientPort))
-            self.tickAlarm = try self.loop.alarm { [unowned self] in self.tick() }
+            try self.server.listen(port: self.applyPortOffset(to: self.member.clientPort))
+            self.tickAlarm = try self.loop.makePreciseTimer { [unowned self] in self.tick() }
             self.tickAlarm?.arm(at: self.loop.now + NodeTiming.tick)
             // Each node has its own phase, so that the nodes of a machine do not flush together.
             let phase = UInt64(self.member.id.index) * 618 % 1_000
-            self.loop.timer(
+            self.loop.startTimer(
                 afterNanoseconds: Self.trimInterval - Self.trimInterval / 1_000 * phase,
                 everyNanoseconds: Self.trimInterval
             ) { [unowned self] in self.reclaimResources() }
-            self.loop.onTurnEnd = { [unowned self] in self.endTurn() }
-            let client = self.port(self.member.clientPort)
+            self.loop.onTurnEnd = { [unowned self] in self.endLoopTurn() }
+            let client = self.applyPortOffset(to: self.member.clientPort)
             let host = self.member.host ?? "127.0.0.1"
             log("\(self.member.name) serves DynamoDB requests on \(host):\(client)")
             for signal in [2, 15] as [Int32] {
@@ -257,22 +257,22 @@ public final class NodeHost {
     private func makeServer() -> NodeHTTPServer {
         NodeHTTPServer(
             loop: self.loop,
-            seed: processSeed() ^ UInt64(self.member.id.index),
+            seed: makeRandomSeed() ^ UInt64(self.member.id.index),
             endpoint: ServiceEndpoint(
                 region: self.region.name,
-                address: "127.0.0.1:\(self.port(self.region.port))"
+                address: "127.0.0.1:\(self.applyPortOffset(to: self.region.port))"
             ),
             bytesRead: { [unowned self] in self.disk.bytesRead },
             reachability: { [unowned self] in self.core.node.reporter.reachability(now: self.now) },
             onOperation: { [unowned self] operation, id in
                 self.reportOutdatedNode(before: operation)
-                guard let rejection = self.formatRejection(of: operation) else {
-                    guard let (effect, filter) = self.server.staleRead(id) else {
-                        return self.submit(.operation(operation, .client(id)))
+                guard let rejection = self.unsupportedFormatError(for: operation) else {
+                    guard let (effect, filter) = self.server.requestedStaleRead(for: id) else {
+                        return self.submitEvent(.operation(operation, .client(id)))
                     }
-                    return self.submit(.staleRead(operation, id, effect, filter))
+                    return self.submitEvent(.staleRead(operation, id, effect, filter))
                 }
-                self.core.add(.respond(.client(id), .failure(rejection)))
+                self.core.addEffect(.respond(.client(id), .failure(rejection)))
             },
             onControl: { [unowned self] request in self.serveControlRequest(request) }
         )
@@ -285,8 +285,8 @@ public final class NodeHost {
             tables: { [unowned self] in self.topology.tables },
             directory: self.options.functions,
             environment: { [unowned self] in self.functionEnvironment },
-            mayBegin: { [unowned self] call in self.core.mayBegin(call: call, now: self.now) },
-            onResult: { [unowned self] call, response in self.submit(.functionReturned(call, response)) }
+            mayBegin: { [unowned self] call in self.core.mayStartInvocation(call, now: self.now) },
+            onResult: { [unowned self] call, response in self.submitEvent(.functionReturned(call, response)) }
         )
     }
 
@@ -295,11 +295,11 @@ public final class NodeHost {
         let region = self.region
         // The folder of functions lies in the cluster's directory.
         let directory = (self.options.functions ?? "") + "/.."
-        let access = ClusterClientAccess(self.topology.security, directory: directory, read: fileBytes)
+        let access = ClusterClientAccess(self.topology.security, directory: directory, read: readFileBytes)
         // Each function's definition supplies its own PATH.
-        return access.addingCredentials(to: .current).without("PATH")
-            .setting(["AWS_REGION": region.name, "AWS_DEFAULT_REGION": region.name])
-            .settingEndpoint(access.address(self.port(region.port)), region: region.name).lines
+        return access.addingCredentials(to: .current).removingVariable("PATH")
+            .settingVariables(["AWS_REGION": region.name, "AWS_DEFAULT_REGION": region.name])
+            .settingEndpoint(access.endpointURL(port: self.applyPortOffset(to: region.port)), region: region.name).lines
     }
 
     private func makeNetwork() -> PeerNetwork {
@@ -312,7 +312,7 @@ public final class NodeHost {
             clusterKey: key,
             tls: self.secrets.peers,
             negotiator: FormatNegotiator(self.disk.formats) { [unowned self] format in
-                (try? self.disk.raiseFormat(to: format)) != nil
+                (try? self.disk.raiseFormatVersion(to: format)) != nil
             },
             ports: self.peerPorts,
             names: self.topology.nodes.map(\.name),
@@ -322,24 +322,24 @@ public final class NodeHost {
                 // Operations are validated when they are decoded.
                 case .operation, .operationResponse(_, .http): return nil
                 default:
-                    let wall = self.wallClock.now(self.loop.now)
+                    let wall = self.wallClock.now(monotonic: self.loop.now)
                     return message.validationError(from: sender, in: self.layout, wall: wall)
                 }
             },
             deliver: { [unowned self] message, sender, now in
-                self.receive(message, from: sender, now: now)
+                self.receiveMessage(message, from: sender, now: now)
             },
-            onConnectionEvent: { [unowned self] event in self.submit(event) },
+            onConnectionEvent: { [unowned self] event in self.submitEvent(event) },
             report: { log($0) }
         )
     }
 
-    private func settings(incarnation: UInt32) -> NodeSettings {
+    private func makeNodeSettings(incarnation: UInt32) -> NodeSettings {
         NodeSettings(self.options, self.membership, self.topology, self.member, incarnation)
     }
 
     private var peerPorts: [UInt16] {
-        self.topology.nodes.map { $0.isGone ? 0 : self.port($0.peerPort) }
+        self.topology.nodes.map { $0.isGone ? 0 : self.applyPortOffset(to: $0.peerPort) }
     }
 
     private var inboundLinks: [LinkSettings] {
@@ -350,16 +350,16 @@ public final class NodeHost {
     ///
     /// Links and the clock stay unchanged, because the supervisor sets them together with the
     /// active faults.
-    func reload() throws(NodeHostError) {
+    func reloadConfiguration() throws(NodeHostError) {
         let file = try NodeMembershipLoader.loadTopology(self.options)
         self.membership = try NodeMembershipLoader.reload(replacing: self.membership, options: self.options)
         self.topology = file.applying(self.membership)
         self.layout = self.membership.layout
         let incarnation = self.core.node.incarnation
-        self.submit(.layout(self.layout))
-        self.submit(.settings(self.settings(incarnation: incarnation)))
-        self.readKeys()
-        self.peerLanes.grow(to: self.topology.nodes.count)
+        self.submitEvent(.layout(self.layout))
+        self.submitEvent(.settings(self.makeNodeSettings(incarnation: incarnation)))
+        self.loadKMSKeys()
+        self.peerLanes.addQueues(forNodeCount: self.topology.nodes.count)
         self.network.updatePeers(
             ports: self.peerPorts,
             names: self.topology.nodes.map(\.name),
@@ -371,7 +371,7 @@ public final class NodeHost {
 
     var region: Topology.Region { self.topology.region(self.member.region) }
 
-    func port(_ base: UInt16) -> UInt16 { UInt16(clamping: Int(base) + self.options.portOffset) }
+    func applyPortOffset(to base: UInt16) -> UInt16 { UInt16(clamping: Int(base) + self.options.portOffset) }
 
     // MARK: Events
 
@@ -379,11 +379,11 @@ public final class NodeHost {
     ///
     /// The clocks are read after the bytes that caused the event, so a process pause between
     /// reading and responding cannot make an expired lease look valid.
-    func submit(_ event: Event) { self.submit(event, now: self.now) }
+    func submitEvent(_ event: Event) { self.submitEvent(event, now: self.now) }
 
-    private func submit(_ event: Event, now: Instant) {
+    private func submitEvent(_ event: Event, now: Instant) {
         self.tracer?.traceEvent(event, at: now.nanoseconds)
-        let isAccepted = self.core.offer(event, now: now, wall: self.wallClock.now(now.nanoseconds))
+        let isAccepted = self.core.submitEvent(event, now: now, wall: self.wallClock.now(monotonic: now.nanoseconds))
         guard !isAccepted else { return }
         switch event {
         case .operation(_, .client(let id)), .staleRead(_, let id, _, _):
@@ -394,50 +394,50 @@ public final class NodeHost {
 
     private func tick() {
         let former = self.core.withNode { $0.exactClockZero } ?? 0
-        if let zero = SkewedClock.wallTimeAtZero(origin: self.loop.origin, movedFrom: former) {
-            self.submit(.exactClock(zero: zero))
+        if let zero = SkewedClock.monotonicEpoch(origin: self.loop.origin, movedFrom: former) {
+            self.submitEvent(.exactClock(zero: zero))
         }
-        self.submit(.tick)
+        self.submitEvent(.tick)
         self.sendClockReadingIfDue()
         // Once the format is raised, an older binary can neither open this data nor connect to this
         // node.
-        if let format = self.core.withNode({ $0.features.format }) { self.network.raiseWrittenFormat(to: format) }
+        if let format = self.core.withNode({ $0.features.format }) { self.network.raiseFormatVersion(to: format) }
     }
 
-    private func receive(_ message: Message, from sender: NodeID, now: Instant) {
+    private func receiveMessage(_ message: Message, from sender: NodeID, now: Instant) {
         guard !self.core.isStalled else { return }
         self.recordIfProbe(message, from: sender, now: now)
         guard case .operation(let call, let request) = message else {
             return self.admitPeerEvent(.message(message, from: sender), now: now)
         }
-        let origin = Origin.peer(sender, call: call)
+        let origin = OperationOrigin.peer(sender, call: call)
         do throws(ServiceError) {
             let operation = try DynamoAPI.Operation(forwarded: request)
             self.reportOutdatedNode(before: operation)
             self.admitPeerEvent(.operation(operation, origin), now: self.now)
         } catch {
-            self.core.add(.respond(origin, .failure(error)))
+            self.core.addEffect(.respond(origin, .failure(error)))
         }
     }
 
     /// Submits a peer's event to the core, or queues it if it is a read whose lane has no room.
     private func admitPeerEvent(_ event: Event, now: Instant) {
-        guard let lane = self.peerLanes.lane(of: event) else {
-            return self.submit(event, now: now)
+        guard let lane = self.peerLanes.queue(for: event) else {
+            return self.submitEvent(event, now: now)
         }
-        if lane.tryEnter() {
-            self.submit(event, now: now)
-            return lane.leave()
+        if lane.tryAdmit() {
+            self.submitEvent(event, now: now)
+            return lane.finishAdmittedWork()
         }
         // Drop a late read: its sender has already timed out.
-        lane.enqueue { [unowned self] isLate in if !isLate { self.submit(event) } }
+        lane.enqueue { [unowned self] isLate in if !isLate { self.submitEvent(event) } }
     }
 
     /// Returns freed memory while writes continue, and flushes what is left once they stop.
     private func reclaimResources() {
         // A failed background flush may not stall any commit, but it keeps the journal growing.
-        self.disk.resume()
-        self.disk.reclaimSpace(among: self.topology.presentNodes.count)
+        self.disk.retryFailedFlush()
+        self.disk.reclaimSpace(nodeCount: self.topology.presentNodes.count)
         if self.hasCommitted {
             self.hasCommitted = false
             self.needsTrim = true
@@ -450,19 +450,19 @@ public final class NodeHost {
     }
 
     /// Ends the core's turn, commits its writes, and then performs its effects.
-    private func endTurn() {
+    private func endLoopTurn() {
         guard !self.core.isStalled else { return }
         let now = self.loop.now
-        self.core.endTurn(now: Instant(nanoseconds: now), wall: self.wallClock.now(now))
+        self.core.endTurn(now: Instant(nanoseconds: now), wall: self.wallClock.now(monotonic: now))
         self.commitAndPerformEffects()
     }
 
     private func commitAndPerformEffects() {
         if let applyLog = self.applyLog {
-            applyLog.append(self.core.node.takeSweepRecords(), now: self.loop.now, self.core.node)
+            applyLog.appendTTLDeletions(self.core.node.takeSweepRecords(), now: self.loop.now, node: self.core.node)
             let deliveries = self.core.node.takeDeliveries()
             if !deliveries.isEmpty {
-                applyLog.append(deliveries, now: self.loop.now, self.core.node)
+                applyLog.appendDeliveries(deliveries, now: self.loop.now, node: self.core.node)
             }
         }
         do throws(StoreError) {
@@ -478,17 +478,17 @@ public final class NodeHost {
         }
         if let applyLog = self.applyLog {
             let records = self.core.node.takeApplyRecords()
-            if !records.isEmpty { applyLog.append(records, now: self.loop.now, self.core.node) }
+            if !records.isEmpty { applyLog.appendApplies(records, now: self.loop.now, node: self.core.node) }
         }
         var effects: [Effect] = []
         swap(&effects, &self.effects)
         let sentAt = self.now
-        self.core.committed(now: sentAt, into: &effects)
+        self.core.commitSucceeded(now: sentAt, into: &effects)
         self.tracer?.traceEffects(effects, &self.core.node, at: sentAt.nanoseconds)
-        for effect in effects { self.perform(effect, sentAt: sentAt) }
+        for effect in effects { self.performEffect(effect, sentAt: sentAt) }
         effects.removeAll(keepingCapacity: true)
         swap(&effects, &self.effects)
-        self.tickAlarm?.arm(at: self.core.nextTick(now: sentAt).nanoseconds)
+        self.tickAlarm?.arm(at: self.core.nextTickDeadline(now: sentAt).nanoseconds)
         if let failure = self.core.node.storeFailure {
             log("the store cannot be read, so this node stops")
             self.failure = NodeHostError(failure)
@@ -516,7 +516,7 @@ public final class NodeHost {
             // Disconnect, so that peers treat this node as down until it can write durably again.
             self.network.suspend()
         }
-        self.loop.timer(afterNanoseconds: Self.stallRetry) { [unowned self] in
+        self.loop.startTimer(afterNanoseconds: Self.stallRetry) { [unowned self] in
             self.retryFailedCommit()
         }
         for id in self.core.commitFailed() { self.server.respond(to: id, with: .failure(.internalServer)) }
@@ -529,7 +529,7 @@ public final class NodeHost {
 
     func retryFailedCommit() {
         guard let since = self.stalledSince else { return }
-        self.disk.resume()
+        self.disk.retryFailedFlush()
         do throws(StoreError) {
             try self.disk.commit(sync: self.isSynced)
         } catch {
@@ -545,28 +545,28 @@ public final class NodeHost {
 
     // MARK: Effects
 
-    private func perform(_ effect: Effect, sentAt: Instant) {
+    private func performEffect(_ effect: Effect, sentAt: Instant) {
         switch effect {
         case .send(let message, let node):
             self.network.send(message, to: node, sentAt: sentAt)
         case .respond(.client(let id), let response):
-            self.server.respond(to: id, with: self.downgradedIfNeeded(response))
+            self.server.respond(to: id, with: self.downgradeShardIterator(in: response))
         case .respond(.peer(let node, let call), let response):
             self.network.send(
-                .operationResponse(call: call, NodeResponseEncoder.encodeForPeer(self.downgradedIfNeeded(response))),
+                .operationResponse(call: call, NodeResponseEncoder.encodeForPeer(self.downgradeShardIterator(in: response))),
                 to: node,
                 sentAt: sentAt
             )
         case .respond(.statement, _), .respond(.peerStatement, _):
             preconditionFailure("answered inside the core")
-        case .servedStale(let id): self.server.confirmStaleRead(id)
-        case .delivered(let number, let result): self.completeDelivery(number, result: result)
-        case .invokeFunction(let call): self.functions.call(call)
+        case .servedStale(let id): self.server.markServedStale(id)
+        case .delivered(let number, let result): self.replyToDeliveryRequest(number, result: result)
+        case .invokeFunction(let call): self.functions.dispatchCall(call)
         case .cancelInvocation(let call): self.functions.cancel(call)
         case .archive(let block): self.writeArchiveBlock(block)
         case .forward(let id, let operation, let node, let call):
-            guard let request = operation.encoded() ?? self.server.forwardableBytes(of: id) else { return }
-            self.server.setLeaderHint(id, self.leaderHint(for: operation, node))
+            guard let request = operation.encoded() ?? self.server.rawRequestBytes(of: id) else { return }
+            self.server.setLeaderHint(for: id, to: self.makeLeaderHint(for: operation, leader: node))
             self.network.send(.operation(call: call, request: request), to: node, sentAt: sentAt)
         case .adoptIncarnation(let incarnation):
             self.startIncarnation(incarnation)
@@ -583,15 +583,15 @@ public final class NodeHost {
         do throws(StoreError) {
             var disk = try NodeDisk(
                 self.options.data,
-                Self.identity(self.options, self.membership, incarnation),
+                Self.makeStoreIdentity(options: self.options, membership: self.membership, incarnation: incarnation),
                 create: true,
                 isSynced: self.isSynced,
                 keys: self.secrets.storage,
                 lastStart: self.options.lastStart
             )
-            try disk.raiseFormat(to: self.disk.formats.written)
-            let settings = self.settings(incarnation: incarnation)
-            self.core.replace(try Node(settings: settings, storage: disk.storage, now: self.now))
+            try disk.raiseFormatVersion(to: self.disk.formats.written)
+            let settings = self.makeNodeSettings(incarnation: incarnation)
+            self.core.replaceNode(with: try Node(settings: settings, storage: disk.storage, now: self.now))
             self.disk = disk
             disk.files?.fault = self.faults.disk
         } catch {
@@ -601,11 +601,11 @@ public final class NodeHost {
         }
         log("restarted without data; now incarnation \(incarnation)")
         // The new core lacks the keys, faults and connections that the previous one knew.
-        self.readKeys()
-        for event in self.replicationFaultEvents { self.submit(event) }
-        self.submit(.duplicateDeliveries(self.faults.duplicates))
+        self.loadKMSKeys()
+        for event in self.replicationFaultEvents { self.submitEvent(event) }
+        self.submitEvent(.duplicateDeliveries(self.faults.duplicates))
         for other in self.topology.nodes where self.network.isConnected(to: other.id) {
-            self.submit(.connected(other.id))
+            self.submitEvent(.connected(other.id))
         }
     }
 }

@@ -34,10 +34,10 @@ enum NodeResponseEncoder {
             // Fast path: few requests need item versions.
             let fields =
                 note == nil && !response.isTransaction
-                ? [] : VersionHeaders.lines(of: response, note)
+                ? [] : VersionHeaders.encodeHeaders(for: response, version: note)
             return (200, fields, ResponseEncoder.encode(response))
         case .failure(let error):
-            let fields = VersionHeaders.lines(of: error)
+            let fields = VersionHeaders.encodeHeaders(for: error)
             return (UInt16(error.kind.status), fields, ResponseEncoder.encode(error))
         case .relayed(let status, let fields, let body):
             return (status, fields, body)

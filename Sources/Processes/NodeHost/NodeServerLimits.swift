@@ -26,7 +26,7 @@ public struct NodeServerLimits: Sendable {
     /// ``scansMax`` likewise limits the number of scans, and of statements.
     public var largeBytesMax = 4 << 20
     public var scansMax = 16
-    public var lanes = AdmissionLane.Limits()
+    public var lanes = AdmissionQueue.Limits()
     public var timeouts = HTTPClientTimeouts()
 
     public init() {}

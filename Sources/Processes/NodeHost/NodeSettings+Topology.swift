@@ -13,7 +13,7 @@ extension NodeSettings {
         _ member: Topology.Node,
         _ incarnation: UInt32
     ) {
-        let topology = topology.immediate(if: options.isImmediate)
+        let topology = topology.enablingImmediateMode(if: options.isImmediate)
         self.init(
             id: member.id,
             incarnation: incarnation,
@@ -21,18 +21,18 @@ extension NodeSettings {
             replicationFactor: topology.replicationFactor,
             partitionsPerTable: topology.partitionsPerNewTable,
             usesHybridClock: topology.timestamps == .hybrid,
-            seed: UInt64(member.id.index) &+ processSeed()
+            seed: UInt64(member.id.index) &+ makeRandomSeed()
         )
         self.replicationDelay = options.replicationDelay ?? topology.replication
         self.isImmediate = topology.tables.isImmediate
         self.controlPlaneDelay = topology.tables.controlPlaneDelay
-        let scaled = topology.scaled(by: options.time).tables
-        self.time = scaled.time
+        let scaled = topology.withTimeScale(options.time).tables
+        self.timeScale = scaled.time
         self.expiryPeriod = scaled.expiryPeriod
         self.collectionBytesMax = topology.tables.collectionBytesMax
-        self.shards.ageMax = scaled.shardAge
-        self.shards.keptFor = scaled.streamRetention
-        self.splits = topology.tables.splits
+        self.shardLimits.ageMax = scaled.shardAge
+        self.shardLimits.keptFor = scaled.streamRetention
+        self.splitLimits = topology.tables.splits
         self.capacity = topology.tables.capacity
         self.streamBytesMax = topology.tables.streamBytesMax
         self.hasKinesis = topology.tables.kinesisPort != nil
@@ -40,6 +40,6 @@ extension NodeSettings {
         self.recordsApplies = options.applyLog != nil
         self.recordsWaits = options.traces != nil
         self.recordsSweeps = options.applyLog != nil
-        self.exactClockZero = SkewedClock.wallTimeAtZero(origin: options.clockOrigin)
+        self.exactClockZero = SkewedClock.monotonicEpoch(origin: options.clockOrigin)
     }
 }

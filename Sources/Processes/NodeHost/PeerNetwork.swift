@@ -49,18 +49,18 @@ public final class PeerNetwork {
     private let onConnectionEvent: (Event) -> Void
     private let report: (String) -> Void
     private var reported: Set<String> = []
-    @exclusivity(unchecked) private var outgoing: [Outgoing]
+    @exclusivity(unchecked) private var outgoing: [OutboundConnection]
     private var incoming: [InboundStream] = []
-    @exclusivity(unchecked) private var links: [Link]
+    @exclusivity(unchecked) private var links: [EmulatedLink]
     @exclusivity(unchecked) private var delayed = DelayQueue()
-    @exclusivity(unchecked) private var alarm: LoopAlarm?
+    @exclusivity(unchecked) private var alarm: PreciseTimer?
     private var listener: TCPListener?
     private var isSuspended = false
     /// When the message being delivered entered its link: from another host, at its arrival.
     @exclusivity(unchecked) private(set) var enteredAt = Instant.zero
 
     /// One dialled stream.
-    private struct Outgoing {
+    private struct OutboundConnection {
         /// The stream, or nil until it is connected and any TLS handshake has succeeded.
         var stream: SecureStream?
         var connection: TCPConnection? { self.stream?.tcp }
@@ -70,12 +70,12 @@ public final class PeerNetwork {
         /// The bytes received so far of the peer's handshake reply, which lists its formats.
         var handshakeReply: [UInt8] = [] {
             didSet {
-                self.formats = FrameFormat.formats(inResponse: self.handshakeReply)
+                self.formats = FrameFormat.decodeHelloResponse(self.handshakeReply)
                 self.lastFormat = self.formats?.newest ?? self.lastFormat
             }
         }
         /// The peer's formats, or nil until its reply is complete.
-        private(set) var formats: Formats?
+        private(set) var formats: FormatVersions?
         private(set) var lastFormat: UInt16?
     }
 
@@ -112,9 +112,9 @@ public final class PeerNetwork {
         self.deliver = deliver
         self.onConnectionEvent = onConnectionEvent
         self.report = report
-        self.outgoing = ports.map { _ in Outgoing() }
+        self.outgoing = ports.map { _ in OutboundConnection() }
         self.links = links.enumerated().map { index, settings in
-            Link(settings, seed: UInt64(selfID.index) << 32 | UInt64(index))
+            EmulatedLink(settings, seed: UInt64(selfID.index) << 32 | UInt64(index))
         }
         self.clusterKey = clusterKey
         self.tls = tls
@@ -122,19 +122,19 @@ public final class PeerNetwork {
     }
 
     private var hello: [UInt8] {
-        FrameFormat.hello(from: self.selfID, clusterKey: self.clusterKey, formats: self.negotiator.own)
+        FrameFormat.encodeHello(from: self.selfID, clusterKey: self.clusterKey, formats: self.negotiator.own)
     }
 
     /// The bound port, or nil before the node listens.
     public var port: UInt16? { self.listener?.port }
 
     public func start() throws(LoopError) {
-        self.alarm = try self.loop.alarm { [unowned self] in self.deliverDue() }
+        self.alarm = try self.loop.makePreciseTimer { [unowned self] in self.handleDeliveryTimer() }
         self.listener = try self.loop.listen(port: self.ports[Int(self.selfID.index)]) {
             [unowned self] connection in
             self.accept(connection)
         }
-        self.loop.timer(
+        self.loop.startTimer(
             afterNanoseconds: Self.shrinkInterval,
             everyNanoseconds: Self.shrinkInterval
         ) { [unowned self] in
@@ -148,9 +148,9 @@ public final class PeerNetwork {
     /// The arguments are as in the initializer. Existing links keep their settings.
     func updatePeers(ports: [UInt16], names: [String], links: [LinkSettings]) {
         for index in self.ports.count..<ports.count {
-            self.outgoing.append(Outgoing())
+            self.outgoing.append(OutboundConnection())
             self.links.append(
-                Link(links[index], seed: UInt64(self.selfID.index) << 32 | UInt64(index))
+                EmulatedLink(links[index], seed: UInt64(self.selfID.index) << 32 | UInt64(index))
             )
         }
         (self.ports, self.names) = (ports, names)
@@ -167,12 +167,12 @@ public final class PeerNetwork {
     func isConnected(to node: NodeID) -> Bool { self.outgoing[Int(node.index)].connection != nil }
 
     /// Returns the format negotiated with a node, or nil until the node has accepted the stream.
-    public func format(with node: NodeID) -> UInt16? {
-        self.outgoing[Int(node.index)].formats.flatMap { self.negotiator.own.negotiated(with: $0) }
+    public func negotiatedFormat(with node: NodeID) -> UInt16? {
+        self.outgoing[Int(node.index)].formats.flatMap { self.negotiator.own.negotiatedVersion(with: $0) }
     }
 
     /// The newest format that a node read when it was last connected; nil if it never was.
-    func lastFormat(of node: NodeID) -> UInt16? { self.outgoing[Int(node.index)].lastFormat }
+    func lastKnownFormat(of node: NodeID) -> UInt16? { self.outgoing[Int(node.index)].lastFormat }
 
     /// The round trip of the real network to a node on another host; nil without a stream.
     func roundTripTime(to node: NodeID) -> Nanoseconds? {
@@ -180,7 +180,7 @@ public final class PeerNetwork {
     }
 
     /// Bytes that wait to be sent to a node.
-    func backlog(to node: NodeID) -> Int {
+    func unsentBytes(to node: NodeID) -> Int {
         self.outgoing[Int(node.index)].connection?.pendingBytes ?? 0
     }
 
@@ -189,22 +189,22 @@ public final class PeerNetwork {
         let slot = Int(node.index)
         guard let stream = self.outgoing[slot].stream else { return }
         let connection = stream.tcp
-        let format = self.format(with: node) ?? 0
+        let format = self.negotiatedFormat(with: node) ?? 0
         // A kind that the node does not know would break the stream.
-        if format < Formats.own.newest, let first = message.firstFormat, first > format { return }
+        if format < FormatVersions.own.newest, let first = message.firstFormat, first > format { return }
         guard !self.outgoing[slot].isCut else {
             self.outgoing[slot].hasDropped = true
             return
         }
         let backlog = connection.pendingBytes
         guard backlog < Self.outboundBytesMax else { return connection.abort() }
-        guard format >= Formats.backups, backlog <= Self.itemsBytesMax else {
+        guard format >= FormatVersions.backups, backlog <= Self.itemsBytesMax else {
             // Only an old or congested peer needs a changed copy of the message.
-            var reduced = format < Formats.backups ? message.withoutCommitTimes ?? message : message
-            if backlog > Self.itemsBytesMax { reduced = reduced.withoutItems(of: self.selfID) }
-            return stream.write { FrameFormat.append(reduced, sentAt: sentAt, to: &$0) }
+            var reduced = format < FormatVersions.backups ? message.withoutCommitTimes ?? message : message
+            if backlog > Self.itemsBytesMax { reduced = reduced.redirectingReads(to: self.selfID) }
+            return stream.write { FrameFormat.appendFrame(reduced, sentAt: sentAt, to: &$0) }
         }
-        stream.write { FrameFormat.append(message, sentAt: sentAt, to: &$0) }
+        stream.write { FrameFormat.appendFrame(message, sentAt: sentAt, to: &$0) }
     }
 
     private func dialAll() {
@@ -255,7 +255,7 @@ public final class PeerNetwork {
     }
 
     private func dialLater(_ node: NodeID) {
-        self.loop.timer(afterNanoseconds: Self.redialDelay) { [unowned self] in self.dial(node) }
+        self.loop.startTimer(afterNanoseconds: Self.redialDelay) { [unowned self] in self.dial(node) }
     }
 
     // MARK: Receiving
@@ -263,33 +263,33 @@ public final class PeerNetwork {
     private func accept(_ connection: TCPConnection) {
         guard !self.isSuspended else { return connection.abort() }
         let unidentified = self.incoming.filter { $0.sender == nil && !$0.isClosed }
-        if unidentified.count >= self.ports.count + Self.unidentifiedMax { self.close(unidentified[0]) }
+        if unidentified.count >= self.ports.count + Self.unidentifiedMax { self.closeStream(unidentified[0]) }
         let stream = InboundStream(connection: connection, hello: self.hello, tls: self.tls)
         self.incoming.append(stream)
         connection.onRead = { [unowned self, unowned stream] bytes in
-            self.read(bytes, from: stream)
+            self.readFrames(bytes, from: stream)
         }
         connection.onClose = { [unowned self, unowned stream] _ in
             self.incoming.removeAll { $0 === stream }
         }
     }
 
-    private func read(_ bytes: UnsafeRawBufferPointer, from stream: InboundStream) {
+    private func readFrames(_ bytes: UnsafeRawBufferPointer, from stream: InboundStream) {
         guard !stream.isClosed else { return }
         guard stream.append(bytes) else {
-            return self.reject(stream, reason: "it is not encrypted with the cluster's key")
+            return self.rejectStream(stream, reason: "it is not encrypted with the cluster's key")
         }
         do throws(FrameError) {
-            while let frame = try stream.next() {
-                if stream.markIdentifiedOnce() { self.handleHello(on: stream) }
+            while let frame = try stream.nextFrame() {
+                if stream.markSenderIdentified() { self.handleHello(on: stream) }
                 guard !stream.isClosed else { return }
                 self.handleFrame(frame, from: stream)
             }
-            if stream.markIdentifiedOnce() { self.handleHello(on: stream) }
+            if stream.markSenderIdentified() { self.handleHello(on: stream) }
         } catch {
             switch error {
-            case .foreign: self.reject(stream, reason: "it is from another cluster")
-            case .badLength(let length): self.reject(stream, reason: "a frame is \(length) bytes long")
+            case .foreign: self.rejectStream(stream, reason: "it is from another cluster")
+            case .badLength(let length): self.rejectStream(stream, reason: "a frame is \(length) bytes long")
             }
         }
     }
@@ -299,17 +299,17 @@ public final class PeerNetwork {
     /// Nothing more is delivered from those, not even their delayed frames.
     private func handleHello(on stream: InboundStream) {
         guard let sender = stream.sender, Int(sender.index) < self.ports.count else {
-            return self.reject(
+            return self.rejectStream(
                 stream,
                 reason: "its sender is none of the \(self.ports.count) nodes of this topology"
             )
         }
         guard sender != self.selfID else {
-            return self.reject(stream, reason: "its sender uses this node's name")
+            return self.rejectStream(stream, reason: "its sender uses this node's name")
         }
         guard self.negotiateFormats(with: stream) else { return }
         for other in self.incoming where other !== stream && other.sender == sender {
-            self.close(other)
+            self.closeStream(other)
         }
         self.onConnectionEvent(.inboundConnected(sender))
     }
@@ -319,23 +319,23 @@ public final class PeerNetwork {
         guard let formats = stream.formats else { return false }
         let before = self.negotiator.own
         if let reason = self.negotiator.negotiate(with: formats) {
-            self.reject(stream, reason: reason)
+            self.rejectStream(stream, reason: reason)
             return false
         }
-        stream.write(FrameFormat.helloResponse(self.negotiator.own))
+        stream.write(FrameFormat.encodeHelloResponse(self.negotiator.own))
         if self.negotiator.own != before { self.restartHandshakes() }
         return true
     }
 
     /// Records that this node has begun to write a newer format.
-    func raiseWrittenFormat(to format: UInt16) {
+    func raiseFormatVersion(to format: UInt16) {
         if format > self.negotiator.own.written, self.negotiator.raiseWrittenFormat(to: format) { self.restartHandshakes() }
     }
 
     /// Reconnects to the peers that may be unable to read this node's new format, to repeat the
     /// handshake.
     private func restartHandshakes() {
-        for slot in self.outgoing.indices where self.format(with: NodeID(UInt16(slot))) == nil {
+        for slot in self.outgoing.indices where self.negotiatedFormat(with: NodeID(UInt16(slot))) == nil {
             self.outgoing[slot].connection?.abort()
         }
     }
@@ -346,7 +346,7 @@ public final class PeerNetwork {
         // Between hosts, the emulated delay is added to the real transit time.
         let sentAt = self.loop.hostDirectory == nil ? frame.sentAt : now
         guard sentAt <= now + Self.clockSlack else {
-            return self.reject(stream, reason: "a frame was sent in the future")
+            return self.rejectStream(stream, reason: "a frame was sent in the future")
         }
         let slot = Int(sender.index)
         let size = frame.bytes.count
@@ -365,9 +365,9 @@ public final class PeerNetwork {
             self.decodeAndDeliver(frame.bytes, from: sender, now: now, stream: stream)
             return
         }
-        guard self.delayed.bytes + size <= Self.delayedBytesMax else { return self.close(stream) }
+        guard self.delayed.bytes + size <= Self.delayedBytesMax else { return self.closeStream(stream) }
         self.delayed.insert(.init(at: at, sentAt: sentAt, stream: stream, bytes: frame.bytes))
-        self.armAlarm(at: at)
+        self.armDeliveryTimer(at: at)
     }
 
     private func decodeAndDeliver(
@@ -380,24 +380,24 @@ public final class PeerNetwork {
         do throws(DecodingError) {
             message = try Message(decoding: bytes, in: 0..<bytes.count)
         } catch {
-            return self.reject(stream, reason: "a message cannot be decoded")
+            return self.rejectStream(stream, reason: "a message cannot be decoded")
         }
         if let fault = self.validate(message, sender) {
-            return self.reject(stream, reason: "a message \(fault.rawValue)")
+            return self.rejectStream(stream, reason: "a message \(fault.rawValue)")
         }
         self.deliver(message, sender, now)
     }
 
     /// Closes a stream and stops delivering its frames.
-    private func close(_ stream: InboundStream) {
+    private func closeStream(_ stream: InboundStream) {
         stream.isClosed = true
         stream.connection.abort()
     }
 
     /// Closes a stream for invalid input, and logs each reason only once because the sender keeps
     /// redialling.
-    private func reject(_ stream: InboundStream, reason: String) {
-        self.close(stream)
+    private func rejectStream(_ stream: InboundStream, reason: String) {
+        self.closeStream(stream)
         let sender = stream.sender.map { sender in
             let index = Int(sender.index)
             return index < self.names.count ? self.names[index] : "a node of number \(index)"
@@ -410,19 +410,19 @@ public final class PeerNetwork {
         self.report(text)
     }
 
-    private func armAlarm(at instant: Instant) {
+    private func armDeliveryTimer(at instant: Instant) {
         guard let alarm = self.alarm else { return }
         if let deadline = alarm.deadline, deadline <= instant.nanoseconds { return }
         alarm.arm(at: instant.nanoseconds)
     }
 
     /// Handles the alarm: delivers the frames that are due, and sets it for the next one.
-    private func deliverDue() {
+    private func handleDeliveryTimer() {
         self.deliverFrames(dueAt: self.now)
         guard self.delayed.nextAt != nil else { return }
         // Frames that became due meanwhile join this turn, which saves an alarm and a commit.
         self.deliverFrames(dueAt: self.now)
-        if let next = self.delayed.nextAt { self.armAlarm(at: next) }
+        if let next = self.delayed.nextAt { self.armDeliveryTimer(at: next) }
     }
 
     /// Delivers waiting frames without touching the alarm, which is never set later than the first.
@@ -444,7 +444,7 @@ public final class PeerNetwork {
     /// acknowledge nothing.
     func suspend() {
         self.isSuspended = true
-        for stream in self.incoming { self.close(stream) }
+        for stream in self.incoming { self.closeStream(stream) }
         for slot in self.outgoing.indices { self.outgoing[slot].connection?.abort() }
     }
 
@@ -458,23 +458,23 @@ public final class PeerNetwork {
     /// Changes the settings of the link from `node`, including for frames in transit.
     ///
     /// Healing a cut restarts the stream if it has dropped frames.
-    public func setLink(from node: NodeID, _ settings: LinkSettings) {
+    public func setLinkSettings(from node: NodeID, to settings: LinkSettings) {
         let slot = Int(node.index)
         let former = self.links[slot].settings
         guard settings != former else { return }
-        self.links[slot].change(to: settings, now: self.now)
+        self.links[slot].updateSettings(settings, now: self.now)
         self.delayed.reschedule(from: node) { frame in
             self.links[slot].deliveryTime(sentAt: frame.sentAt, size: frame.bytes.count)
         }
-        if let next = self.delayed.nextAt { self.armAlarm(at: next) }
+        if let next = self.delayed.nextAt { self.armDeliveryTimer(at: next) }
         guard former.isCut, !settings.isCut else { return }
         for stream in self.incoming where stream.sender == node && stream.hasDropped {
-            self.close(stream)
+            self.closeStream(stream)
         }
     }
 
     /// Stops sending to exactly these nodes.
-    func setOutboundCut(_ nodes: [NodeID]) {
+    func blockOutbound(to nodes: [NodeID]) {
         for slot in self.outgoing.indices {
             let isCut = nodes.contains(NodeID(UInt16(slot)))
             let wasCut = self.outgoing[slot].isCut

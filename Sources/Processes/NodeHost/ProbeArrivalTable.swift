@@ -6,31 +6,31 @@ import Topology
 
 /// Records arriving probes by sender and run, for link metrics that only the receiver can measure.
 struct ProbeArrivalTable {
-    private struct Run {
+    private struct ProbeRun {
         let sender: NodeID
         let number: UInt64
-        var meter = BurstMeter()
+        var meter = LinkQualityEstimator()
     }
 
     /// The recent runs, oldest first.
-    private var runs: [Run] = []
+    private var runs: [ProbeRun] = []
 
     static let runsMax = 64
     static let arrivalsMax = 1 << 14
 
-    mutating func add(_ arrival: BurstMeter.Arrival, from sender: NodeID, run number: UInt64) {
+    mutating func recordArrival(_ arrival: LinkQualityEstimator.FrameArrival, from sender: NodeID, run number: UInt64) {
         let known = self.runs.lastIndex { $0.number == number && $0.sender == sender }
         if known == nil {
             if self.runs.count >= Self.runsMax { self.runs.removeFirst() }
-            self.runs.append(Run(sender: sender, number: number))
+            self.runs.append(ProbeRun(sender: sender, number: number))
         }
         let slot = known ?? self.runs.count - 1
-        if self.runs[slot].meter.count < Self.arrivalsMax { self.runs[slot].meter.add(arrival) }
+        if self.runs[slot].meter.count < Self.arrivalsMax { self.runs[slot].meter.recordArrival(arrival) }
     }
 
     /// Returns a run's meter, which is empty if none of its probes arrived.
-    func meter(of number: UInt64, from sender: NodeID) -> BurstMeter {
-        self.runs.last { $0.number == number && $0.sender == sender }?.meter ?? BurstMeter()
+    func burstMeter(forRun number: UInt64, from sender: NodeID) -> LinkQualityEstimator {
+        self.runs.last { $0.number == number && $0.sender == sender }?.meter ?? LinkQualityEstimator()
     }
 }
 
@@ -44,8 +44,8 @@ extension NodeHost {
     private static let probeBytes = 20
 
     /// Sends a burst and responds when all of it has left this process.
-    func sendBurst(_ request: NodeAPI.LoadRequest, _ reply: RouteReply<NodeAPI.Load>) throws(APIError) {
-        let other = try self.otherNode(named: request.to)
+    func sendProbeBurst(_ request: NodeAPI.LoadRequest, reply: RouteReply<NodeAPI.Load>) throws(APIError) {
+        let other = try self.peerNode(named: request.to)
         let frames = min(max(request.frames ?? 1, 1), Self.framesMax)
         let padding = min(max(request.bytes ?? 0, 0), Self.paddingMax)
         let span = UInt64(min(max(request.spanMs ?? 0, 0), 5_000))
@@ -55,7 +55,7 @@ extension NodeHost {
             let first = frames * Int(tick) / Int(ticks)
             let next = frames * Int(tick + 1) / Int(ticks)
             let wait = tick * Self.tickMilliseconds * 1_000_000
-            self.loop.timer(afterNanoseconds: wait) { [unowned self] in
+            self.loop.startTimer(afterNanoseconds: wait) { [unowned self] in
                 self.sendBurstFrames(run: run, count: next - first, padding: padding, to: other.id)
                 guard next == frames else { return }
                 reply.send(.init { ($0.run, $0.frames) = (run, frames) })
@@ -65,7 +65,7 @@ extension NodeHost {
 
     private func sendBurstFrames(run: UInt64, count frames: Int, padding: Int, to node: NodeID) {
         let now = self.now
-        let id = run * UInt64(ProbeTable.probesMax)
+        let id = run * UInt64(PendingLinkProbes.probesMax)
         let bytes = [UInt8](repeating: 0, count: padding)
         for _ in 0..<frames {
             let message = NodeCore.Message.probeLoad(id: id, sentAt: now, padding: bytes)
@@ -89,16 +89,16 @@ extension NodeHost {
         // Exclude the real network delay and clock offset of another host: neither belongs to the
         // emulated link.
         let start = self.loop.hostDirectory == nil ? sentAt : self.network.enteredAt
-        let arrival = BurstMeter.Arrival(sentAt: start, arrivedAt: now, bytes: size)
-        self.arrivals.add(arrival, from: sender, run: id / UInt64(ProbeTable.probesMax))
+        let arrival = LinkQualityEstimator.FrameArrival(sentAt: start, arrivedAt: now, bytes: size)
+        self.arrivals.recordArrival(arrival, from: sender, run: id / UInt64(PendingLinkProbes.probesMax))
     }
 
-    func arrivals(of request: NodeAPI.ArrivalsRequest) throws(APIError) -> NodeAPI.Arrivals {
+    func reportProbeArrivals(of request: NodeAPI.ArrivalsRequest) throws(APIError) -> NodeAPI.Arrivals {
         guard let other = self.topology.node(named: request.from) else {
             throw APIError(400, "'from' must name a node")
         }
-        let meter = self.arrivals.meter(of: request.run, from: other.id)
-        let losses = meter.losses(latency: .microseconds(min(request.latencyUs ?? 0, 1 << 32)))
+        let meter = self.arrivals.burstMeter(forRun: request.run, from: other.id)
+        let losses = meter.estimateLosses(latency: .microseconds(min(request.latencyUs ?? 0, 1 << 32)))
         return .init {
             ($0.arrived, $0.lost, $0.among) = (meter.count, losses.lost, losses.among)
             $0.bytesPerSecond = meter.throughput

@@ -11,7 +11,7 @@ final class ProcessGroupReaper {
     private let loop: EventLoop
     private var isRunning = false
     /// The read end of a pipe whose write end stays open until this process exits.
-    private var lifeline: Int32?
+    private var exitPipe: Int32?
 
     init(_ loop: EventLoop) { self.loop = loop }
 
@@ -20,8 +20,8 @@ final class ProcessGroupReaper {
         // A node started by hand shares its group with processes that are not its own.
         guard !self.isRunning, getsid(0) == getpid() else { return }
         // The loop closes its own pipes before the node has finished a clean shutdown.
-        guard let lifeline = self.lifeline ?? Self.makeLifeline() else { return }
-        self.lifeline = lifeline
+        guard let lifeline = self.exitPipe ?? Self.makeExitDetectionPipe() else { return }
+        self.exitPipe = lifeline
         var command = ChildProcess.Command("/bin/sh", ["-c", Self.script])
         command.input = lifeline
         command.ownSession = false
@@ -29,7 +29,7 @@ final class ProcessGroupReaper {
         self.isRunning = shell != nil
     }
 
-    private static func makeLifeline() -> Int32? {
+    private static func makeExitDetectionPipe() -> Int32? {
         var ends: [Int32] = [0, 0]
         guard pipe(&ends) == 0 else { return nil }
         for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }

@@ -11,14 +11,14 @@ public struct SkewedClock: Sendable {
 
     public init(_ settings: ClockSettings) { self.settings = settings }
 
-    public mutating func set(_ settings: ClockSettings, monotonic: UInt64) {
+    public mutating func setSkew(_ settings: ClockSettings, monotonic: UInt64) {
         self.settings = settings
         self.since = monotonic
     }
 
     /// Returns the machine's unskewed wall time at which the clock of a loop with this origin reads
     /// zero.
-    static func wallTimeAtZero(origin: UInt64) -> UInt64 { self.bootTime &- origin }
+    static func monotonicEpoch(origin: UInt64) -> UInt64 { self.bootTime &- origin }
 
     private static var bootTime: UInt64 {
         // Retry if the process was preempted between the readings.
@@ -34,13 +34,13 @@ public struct SkewedClock: Sendable {
 
     /// Returns the wall time at zero only if it has changed, because the machine slept or its clock
     /// was set.
-    static func wallTimeAtZero(origin: UInt64, movedFrom former: UInt64) -> UInt64? {
-        let zero = self.wallTimeAtZero(origin: origin)
+    static func monotonicEpoch(origin: UInt64, movedFrom former: UInt64) -> UInt64? {
+        let zero = self.monotonicEpoch(origin: origin)
         return Int64(bitPattern: zero &- former).magnitude > self.precision ? zero : nil
     }
 
     /// Returns the skewed time, clamped to the years 1970 to 2262.
-    public func now(_ monotonic: UInt64) -> WallTime {
+    public func now(monotonic: UInt64) -> WallTime {
         let real = readClock(CLOCK_REALTIME)
         let start = self.since == 0 ? monotonic : self.since
         let elapsed = Int128(monotonic > start ? monotonic - start : 0)

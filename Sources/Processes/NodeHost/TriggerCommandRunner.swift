@@ -29,7 +29,7 @@ public final class TriggerCommandRunner {
         }
     }
 
-    private final class Run {
+    private final class RunningCommand {
         let request: CommandCall
         let child: ChildProcess
         let output: UnlinkedTempFile
@@ -56,18 +56,18 @@ public final class TriggerCommandRunner {
 
     private let loop: EventLoop
     private let reaper: ProcessGroupReaper
-    private let files: FunctionFiles
+    private let files: TriggerFunctionFiles
     private let environment: () -> [String]
     /// False while the call's partition may have another leader.
     private let mayBegin: (UInt64) -> Bool
     private let onResult: (UInt64, FunctionResponse) -> Void
-    private var running: [UInt64: Run] = [:]
+    private var running: [UInt64: RunningCommand] = [:]
     private var waiting: [CommandCall] = []
     private var retryTimer: LoopTimer?
 
     public init(
         _ loop: EventLoop,
-        _ files: FunctionFiles,
+        _ files: TriggerFunctionFiles,
         environment: @autoclosure @escaping () -> [String],
         mayBegin: @escaping (UInt64) -> Bool,
         onResult: @escaping (UInt64, FunctionResponse) -> Void
@@ -82,7 +82,7 @@ public final class TriggerCommandRunner {
 
     public func enqueue(_ request: CommandCall) {
         self.waiting.append(request)
-        self.startNext()
+        self.startQueuedCommands()
     }
 
     /// Removes a queued call, or kills a running one without reporting its result.
@@ -99,7 +99,7 @@ public final class TriggerCommandRunner {
         for run in self.running.values { run.child.killWithDescendants() }
     }
 
-    private func startNext() {
+    private func startQueuedCommands() {
         while self.running.count < Self.runsMax {
             var counts: [String: Int] = [:]
             for run in self.running.values { counts[run.request.function, default: 0] += 1 }
@@ -107,20 +107,20 @@ public final class TriggerCommandRunner {
                 counts[$0.function] ?? 0 < Self.runsPerFunctionMax && self.mayBegin($0.call)
             }
             guard let index else { return self.scheduleRetry() }
-            self.start(self.waiting.remove(at: index))
+            self.startCommand(self.waiting.remove(at: index))
         }
     }
 
     /// Polls the queue again later, because no event signals that a lease is valid again.
     private func scheduleRetry() {
         guard !self.waiting.isEmpty, self.retryTimer == nil else { return }
-        self.retryTimer = self.loop.timer(afterNanoseconds: 100_000_000) { [weak self] in
+        self.retryTimer = self.loop.startTimer(afterNanoseconds: 100_000_000) { [weak self] in
             self?.retryTimer = nil
-            self?.startNext()
+            self?.startQueuedCommands()
         }
     }
 
-    private func start(_ request: CommandCall) {
+    private func startCommand(_ request: CommandCall) {
         guard let input = UnlinkedTempFile(request.event), let output = UnlinkedTempFile([]),
             let errors = UnlinkedTempFile([])
         else { return self.onResult(request.call, .failed("cannot create the event file")) }
@@ -134,15 +134,15 @@ public final class TriggerCommandRunner {
         command.output = output.descriptor
         command.errors = errors.descriptor
         command.ownSession = false
-        command.endWithParent(signal: "KILL")
+        command.terminateWithParent(signal: "KILL")
         self.reaper.start()
         do throws(LoopError) {
             let child = try self.loop.spawn(command) { [unowned self] status, signal in
                 self.handleExit(of: request.call, status: status, signal: signal)
             }
-            let run = Run(request, child, (output, errors), at: self.loop.now)
+            let run = RunningCommand(request, child, (output, errors), at: self.loop.now)
             self.running[request.call] = run
-            run.timer = self.loop.timer(
+            run.timer = self.loop.startTimer(
                 afterNanoseconds: 1_000_000_000,
                 everyNanoseconds: 1_000_000_000
             ) { [unowned self] in self.enforceLimits(on: run) }
@@ -151,7 +151,7 @@ public final class TriggerCommandRunner {
         }
     }
 
-    private func enforceLimits(on run: Run) {
+    private func enforceLimits(on run: RunningCommand) {
         if self.loop.now - run.began > TriggerInvoker.timeout {
             run.failure = "no response within 15 minutes"
         } else if run.output.size + run.errors.size > Self.outputBytesMax {
@@ -167,8 +167,8 @@ public final class TriggerCommandRunner {
         run.timer?.cancel()
         let output = run.output.tail
         let errorOutput = run.errors.tail
-        self.files.log(output + errorOutput, of: run.request.function)
-        self.startNext()
+        self.files.appendToLog(output + errorOutput, of: run.request.function)
+        self.startQueuedCommands()
         guard !run.isAbandoned else { return }
         if let failure = run.failure { return self.onResult(call, .failed(failure)) }
         guard status == 0, signal == 0 else {

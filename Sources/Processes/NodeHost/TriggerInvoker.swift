@@ -15,11 +15,11 @@ final class TriggerInvoker {
     /// The local Kinesis port, if the topology sets one.
     private let kinesisPort: UInt16?
     /// The topology's current settings.
-    private let tables: () -> TableTopology
+    private let tables: () -> ClusterTableSettings
     private let limiter: ConcurrencyLimiter
     private let directory: String?
     /// The definitions of named functions, or nil if the node has no functions folder.
-    private let files: FunctionFiles?
+    private let files: TriggerFunctionFiles?
     private let commands: TriggerCommandRunner?
     private let onResult: (UInt64, FunctionResponse) -> Void
     /// The HTTP invocations in flight, by call ID.
@@ -28,7 +28,7 @@ final class TriggerInvoker {
     init(
         _ loop: EventLoop,
         kinesisPort: UInt16?,
-        tables: @escaping () -> TableTopology,
+        tables: @escaping () -> ClusterTableSettings,
         directory: String?,
         environment: @escaping () -> [String],
         mayBegin: @escaping (UInt64) -> Bool,
@@ -37,13 +37,13 @@ final class TriggerInvoker {
         self.loop = loop
         self.kinesisPort = kinesisPort
         (self.tables, self.directory) = (tables, directory)
-        let limiter = ConcurrencyLimiter(loop, TicketFolder(), mayBegin: mayBegin)
+        let limiter = ConcurrencyLimiter(loop, FileSemaphore(), mayBegin: mayBegin)
         let onResult = { (call: UInt64, response: FunctionResponse) in
             limiter.release(call)
             onResult(call, response)
         }
         self.limiter = limiter
-        self.files = directory.map { FunctionFiles($0) }
+        self.files = directory.map { TriggerFunctionFiles($0) }
         self.commands = self.files.map {
             // Commands find their region by the environment.
             TriggerCommandRunner(
@@ -57,25 +57,25 @@ final class TriggerInvoker {
         self.onResult = onResult
     }
 
-    func call(_ call: FunctionCall) {
+    func dispatchCall(_ call: LambdaInvocation) {
         if case .exported(let changes, let precision) = call.event {
             return self.exportToKinesis(changes, precision: precision, call: call)
         }
         if case .abandoned(let batch) = call.event,
             let destination = FailureDestination(arn: call.function)
         {
-            return self.deliver(batch, to: destination, call)
+            return self.reportFailedBatch(batch, to: destination, call: call)
         }
-        guard let (function, limit) = self.concurrency(of: call.function) else {
-            return self.invoke(call)
+        guard let (function, limit) = self.concurrencyLimit(of: call.function) else {
+            return self.invokeFunction(call)
         }
         self.limiter.enqueue(call.id, of: function, limit: limit) { [unowned self] in
-            self.invoke(call)
+            self.invokeFunction(call)
         }
     }
 
     /// Returns a function's identity on this host and its limit, or nil if it has no limit.
-    private func concurrency(of function: String) -> (function: String, limit: Int)? {
+    private func concurrencyLimit(of function: String) -> (function: String, limit: Int)? {
         let reserved = self.tables().reservedConcurrency
         guard let address = try? FunctionAddress(function) else {
             // Names belong to one cluster, whereas all clusters of a host share an address.
@@ -87,12 +87,12 @@ final class TriggerInvoker {
         return ("\(address.port)\(address.path)", limit ?? 1)
     }
 
-    private func invoke(_ call: FunctionCall) {
+    private func invokeFunction(_ call: LambdaInvocation) {
         let event = call.event.encoded(call.source)
         if let address = try? FunctionAddress(call.function) {
-            return self.post(event, to: address, call.id)
+            return self.postEvent(event, to: address, callID: call.id)
         }
-        switch self.files?.definition(of: call.function) {
+        switch self.files?.loadDefinition(of: call.function) {
         case .command(let arguments, let directory, let path):
             let invocation = TriggerCommandRunner.CommandCall(
                 call: call.id,
@@ -104,7 +104,7 @@ final class TriggerInvoker {
             )
             self.commands?.enqueue(invocation)
         case .file(let file):
-            let isWritten = FunctionFiles.append(event + [0x0A], to: file)
+            let isWritten = TriggerFunctionFiles.append(event + [0x0A], to: file)
             self.onResult(
                 call.id,
                 isWritten
@@ -141,19 +141,19 @@ final class TriggerInvoker {
 
     // MARK: Failure destinations
 
-    private func deliver(
+    private func reportFailedBatch(
         _ batch: AbandonedBatch,
         to destination: FailureDestination,
-        _ call: FunctionCall
+        call: LambdaInvocation
     ) {
         let failed = { [files] (cause: String) -> FunctionResponse in
-            let file = files?.save(undelivered: call.event.encoded(call.source))
+            let file = files?.saveUndeliveredRecord(call.event.encoded(call.source))
             return .failed(cause + (file.map { "; the record is in \($0)" } ?? ""))
         }
         guard let port = destination.port(in: self.tables()) else {
             return self.onResult(call.id, failed(destination.missingPort))
         }
-        let request = destination.request(batch, from: call.source, host: "localhost:\(port)")
+        let request = destination.makeHTTPRequest(batch, from: call.source, host: "localhost:\(port)")
         self.sendRequest(port: port, request: request, id: call.id, failed: failed) { response in
             if (200..<300).contains(response.status) { return .done(failures: [], state: nil) }
             let text = String(decoding: response.body.prefix(300), as: UTF8.self)
@@ -163,7 +163,7 @@ final class TriggerInvoker {
 
     // MARK: Addresses
 
-    private func post(_ event: [UInt8], to address: FunctionAddress, _ id: UInt64) {
+    private func postEvent(_ event: [UInt8], to address: FunctionAddress, callID id: UInt64) {
         var request = HTTPRequestBuilder(
             method: "POST",
             target: address.path,
@@ -171,34 +171,34 @@ final class TriggerInvoker {
         )
         request.setHeader("Content-Type", "application/json")
         request.setHeader("Connection", "close")
-        self.sendRequest(port: address.port, request: request.bytes(body: event), id: id) { FunctionResponse($0) }
+        self.sendRequest(port: address.port, request: request.serialize(body: event), id: id) { FunctionResponse($0) }
     }
 
     private func exportToKinesis(
         _ changes: [StreamedChange],
         precision: KinesisDestination.Precision,
-        call: FunctionCall
+        call: LambdaInvocation
     ) {
         guard let port = self.kinesisPort else {
             return self.onResult(call.id, .failed("the topology no longer sets 'kinesis'"))
         }
-        let request = KinesisRecords.request(
+        let request = KinesisPutRecordsCodec.encodeRequest(
             changes,
             precision,
             from: call.source,
             to: call.function,
             host: "localhost:\(port)"
         )
-        func logged(_ response: FunctionResponse) -> FunctionResponse {
+        func logIfRejected(_ response: FunctionResponse) -> FunctionResponse {
             if case .rejected(let reason) = response, changes.count == 1 {
                 let what = "a change of \(changes[0].size) bytes in table \(call.source.table)"
                 log("skipped \(what) for Kinesis: \(reason.debugDescription)")
             }
             return response
         }
-        guard let request else { return self.onResult(call.id, logged(KinesisRecords.tooLarge)) }
+        guard let request else { return self.onResult(call.id, logIfRejected(KinesisPutRecordsCodec.tooLarge)) }
         self.sendRequest(port: port, request: request, id: call.id) {
-            logged(KinesisRecords.parseResponse(status: $0.status, body: Array($0.body), for: changes))
+            logIfRejected(KinesisPutRecordsCodec.parseResponse(status: $0.status, body: Array($0.body), for: changes))
         }
     }
 
@@ -209,7 +209,7 @@ final class TriggerInvoker {
         failed: @escaping (String) -> FunctionResponse = { .failed($0) },
         _ read: @escaping (ReceivedResponse) -> FunctionResponse
     ) {
-        self.httpCalls[id] = self.loop.exchange(
+        self.httpCalls[id] = self.loop.sendHTTPRequest(
             request,
             port: port,
             timeout: Self.timeout,
@@ -221,12 +221,12 @@ final class TriggerInvoker {
             }
             switch result {
             case .success(let response): self.onResult(id, read(response))
-            case .failure(let failure): self.onResult(id, failed(Self.text(of: failure, port)))
+            case .failure(let failure): self.onResult(id, failed(Self.describeFailure(failure, port: port)))
             }
         }
     }
 
-    private static func text(of failure: HTTPFailure, _ port: UInt16) -> String {
+    private static func describeFailure(_ failure: HTTPFailure, port: UInt16) -> String {
         switch failure {
         case .refused, .otherKey, .failed: "connection refused on port \(port)"
         case .timedOut: "no response within 15 minutes"
@@ -238,7 +238,7 @@ final class TriggerInvoker {
 
 extension FailureDestination {
     /// Returns the local port of its service, if the topology names one.
-    func port(in tables: TableTopology) -> UInt16? {
+    func port(in tables: ClusterTableSettings) -> UInt16? {
         switch self.service {
         case .sqs: tables.sqsPort
         case .sns: tables.snsPort

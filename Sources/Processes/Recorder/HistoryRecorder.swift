@@ -42,14 +42,14 @@ public final class HistoryRecorder: TrafficRecorder {
     private let schemas: KeySchemaCache
     private let responses = ResponseOutcomeReader()
     private let ranks: [String: RegionRank]
-    private var names: HistoryNames
+    private var names: HistoryStringTable
     private var writer: HistoryWriter
-    private var unnamed: UnnamedWrites
+    private var unnamed: WriteIDsByVersion
     private var nextID: UInt64
     /// The number of events since `names` was last reset.
     private var namedCount = 0
     /// Tables that were deleted and not made again.
-    private var deleted: Set<RegionalTable> = []
+    private var deletedTables: Set<RegionalTable> = []
     private var hasWarnedOfReuse = false
 
     /// The number of events after which `names` is reset; written lines never refer back to it.
@@ -69,7 +69,7 @@ public final class HistoryRecorder: TrafficRecorder {
         self.nextID = former.lastID + 1
         self.unnamed = former.unnamed
         self.schemas = KeySchemaCache(on: loop)
-        self.names = HistoryNames(regions: settings.regions)
+        self.names = HistoryStringTable(regions: settings.regions)
         self.ranks = Dictionary(
             uniqueKeysWithValues: settings.regions.enumerated().map { ($1, RegionRank($0)) }
         )
@@ -86,7 +86,7 @@ public final class HistoryRecorder: TrafficRecorder {
             _ = Array(text.utf8).withUnsafeBytes { write(2, $0.baseAddress, $0.count) }
         }
         // An existing file already has its header.
-        if self.file.isEmpty { self.moveLinesToFile() } else { _ = self.writer.takeBytes() }
+        if self.file.isEmpty { self.writeBufferedLines() } else { _ = self.writer.takeBytes() }
         self.file.flush()
     }
 
@@ -144,18 +144,18 @@ public final class HistoryRecorder: TrafficRecorder {
             }
         default: break
         }
-        let tables = RecordedOperation.tables(of: operation)
-        let index = RecordedPage.target(of: operation)?.index
+        let tables = RecordedOperation.accessedTables(of: operation)
+        let index = RecordedQueryPage.tableAndIndex(of: operation)?.index
         let unknown = tables.first { table in
             if absent.contains(table) { return false }
-            guard let keys = self.schemas.keys(of: table, in: region) else { return true }
+            guard let keys = self.schemas.cachedKeySchema(of: table, in: region) else { return true }
             // The index may have been created after the schema was cached.
             return !isFresh && index.map { keys.keys(ofIndex: $0) == nil } ?? false
         }
         guard let unknown else {
-            return request.forward(recordedAs: self.recordInvocations(operation, api: api, request))
+            return request.forward(recordedAs: self.recordInvocations(of: operation, api: api, request: request))
         }
-        self.schemas.fetch(unknown, in: region, from: request.nodePorts) { finding in
+        self.schemas.fetchKeySchema(unknown, in: region, from: request.nodePorts) { finding in
             switch finding {
             case .known: self.resolveSchemasAndRecord(request, operation, api: api, isFresh: true, absent: absent)
             case .absent where operation.isStatementBatch:
@@ -182,14 +182,14 @@ public final class HistoryRecorder: TrafficRecorder {
         let id = self.nextID
         self.nextID += 1
         request.connection = request.connection ?? UInt32(truncatingIfNeeded: id)
-        self.append(
+        self.appendEvent(
             .invoke(
                 Invocation(
                     id: id,
                     client: request.connection ?? 0,
                     region: rank,
                     operation: .get,
-                    key: self.names.key("?", table: table),
+                    key: self.names.internKey("?", table: table),
                     time: self.loop.now
                 )
             )
@@ -198,9 +198,9 @@ public final class HistoryRecorder: TrafficRecorder {
     }
 
     private func recordInvocations(
-        _ operation: Operation,
+        of operation: Operation,
         api: String,
-        _ request: RecordableRequest
+        request: RecordableRequest
     ) -> RecordedRequest? {
         let region = request.regionName
         guard let rank = self.ranks[region] else { return nil }
@@ -210,20 +210,20 @@ public final class HistoryRecorder: TrafficRecorder {
         let number = request.connection ?? UInt32(truncatingIfNeeded: firstID)
         request.connection = number
         let now = self.loop.now
-        if let (table, _) = RecordedPage.target(of: operation) {
-            guard let keys = self.schemas.keys(of: table, in: region),
-                let page = RecordedPage(operation, keys)
+        if let (table, _) = RecordedQueryPage.tableAndIndex(of: operation) {
+            guard let keys = self.schemas.cachedKeySchema(of: table, in: region),
+                let page = RecordedQueryPage(operation, keys)
             else { return nil }
             self.nextID += 1
-            self.append(
-                .pageRequest(page.request(firstID, client: number, region: rank, &self.names, time: now))
+            self.appendEvent(
+                .pageRequest(page.makeRequestEvent(id: firstID, client: number, region: rank, names: &self.names, time: now))
             )
             let record = RecordedRequest(self, [], firstID, region)
             record.page = page
             return record
         }
-        let operations = RecordedOperation.all(in: operation) {
-            self.schemas.keys(of: $0, in: region)?.schema
+        let operations = RecordedOperation.itemOperations(in: operation) {
+            self.schemas.cachedKeySchema(of: $0, in: region)?.schema
         }
         guard !operations.isEmpty else { return nil }
         let isTransaction = operation.form == .transaction
@@ -233,21 +233,21 @@ public final class HistoryRecorder: TrafficRecorder {
                 client: number,
                 region: rank,
                 operation: operation.kind,
-                key: self.names.key(operation.key, table: operation.table),
-                write: self.writeName(of: operation, self.nextID),
+                key: self.names.internKey(operation.key, table: operation.table),
+                write: self.writeID(of: operation, operationID: self.nextID),
                 isConsistent: operation.isConsistent,
                 transaction: isTransaction ? firstID : nil,
                 time: now
             )
             switch operation.condition {
             case .exists(let exists): event.condition = .exists(exists)
-            case .previous(let id): event.condition = .previous(self.names.write(id))
+            case .previous(let id): event.condition = .previous(self.names.internWrite(id))
             case .text, nil: break
             }
             if operation.kind.isWrite {
-                event.request = operation.call.request(api: api, &self.names)
+                event.request = operation.details.makeWriteRequest(api: api, names: &self.names)
             }
-            self.append(.invoke(event))
+            self.appendEvent(.invoke(event))
             self.nextID += 1
         }
         return RecordedRequest(self, operations, firstID, region, operation.form)
@@ -266,7 +266,7 @@ public final class HistoryRecorder: TrafficRecorder {
             request.disassociation = (update.table, self.loop.now)
             return request
         }
-        let creations = RecordedTableCreation.all(in: operation, of: region)
+        let creations = RecordedTableCreation.findCreations(in: operation, region: region)
         return creations.isEmpty ? nil : self.beginTableCreations(creations, in: region)
     }
 
@@ -276,8 +276,8 @@ public final class HistoryRecorder: TrafficRecorder {
         // the response to its creation is lost.
         request.creations = creations.filter { creation in
             let location = RegionalTable(table: creation.table, region: creation.region)
-            guard creation.origin == nil, self.deleted.remove(location) != nil else { return true }
-            self.record(creation)
+            guard creation.origin == nil, self.deletedTables.remove(location) != nil else { return true }
+            self.recordTableCreation(creation)
             return false
         }
         return request
@@ -288,160 +288,160 @@ public final class HistoryRecorder: TrafficRecorder {
     /// Records the outcomes in a node's response.
     func recordResponse(to request: RecordedRequest, _ response: HTTPResponse, bytes: [UInt8]) {
         if let page = request.page {
-            return self.record(page, request.firstID, response, bytes)
+            return self.recordPageResponse(page, id: request.firstID, response: response, bytes: bytes)
         }
-        if response.status == 200 || response.status >= 500 { self.recordDisassociation(request) }
+        if response.status == 200 || response.status >= 500 { self.recordReplicaDetachment(request) }
         if response.status == 200 {
-            for creation in request.creations { self.record(creation) }
+            for creation in request.creations { self.recordTableCreation(creation) }
             if let table = request.deletion { self.rememberDeletion(of: table, in: request.region) }
         } else if response.status >= 500 {
-            self.recordReplicas(request.creations)
+            self.recordReplicaCreations(request.creations)
         }
-        let outcomes = self.responses.outcomes(
+        let outcomes = self.responses.parseOutcomes(
             of: request.operations,
-            request.form,
-            response,
-            bytes
-        ) { self.schemas.keys(of: $0, in: request.region)?.schema }
+            kind: request.form,
+            response: response,
+            bytes: bytes
+        ) { self.schemas.cachedKeySchema(of: $0, in: request.region)?.schema }
         for (offset, outcome) in outcomes.enumerated() {
             let operation = request.operations[offset]
             let id = request.firstID + UInt64(offset)
             if operation.write == nil, operation.kind.isWrite, let timestamp = outcome.timestamp {
-                self.unnamed.insert(timestamp, table: operation.table, key: operation.key, id)
+                self.unnamed.insert(timestamp, table: operation.table, key: operation.key, operationID: id)
             }
-            self.record(outcome, of: operation, id)
-            if outcome.keepsOldName { self.warnOfReusedName(of: operation) }
+            self.recordOutcome(outcome, of: operation, id: id)
+            if outcome.keepsOldName { self.warnOfReusedWriteID(of: operation) }
         }
     }
 
     /// Records that no node received the request.
     func recordRejection(of request: RecordedRequest, error: String) {
-        self.endWithoutResponse(request, writesAs: .rejected, error)
+        self.endWithoutResponse(request, writesAs: .rejected, error: error)
     }
 
     /// Records that the client gets no response, whatever a node returns.
     func recordWithheldResponse(of request: RecordedRequest) {
         guard request.isNumbered else { return }
-        self.append(.responseDropped(AbandonedOperation(id: request.firstID, time: self.loop.now)))
+        self.appendEvent(.responseDropped(AbandonedOperation(id: request.firstID, time: self.loop.now)))
     }
 
     /// The client has disconnected, and its request may still execute.
     func recordDisconnect(of request: RecordedRequest) {
         guard request.isNumbered else { return }
-        self.append(.abandoned(AbandonedOperation(id: request.firstID, time: self.loop.now)))
+        self.appendEvent(.abandoned(AbandonedOperation(id: request.firstID, time: self.loop.now)))
     }
 
     /// Records that the request was sent to a node, but the response was lost.
     func recordLostResponse(of request: RecordedRequest, error: String) {
-        self.recordReplicas(request.creations)
-        self.recordDisassociation(request)
-        self.endWithoutResponse(request, writesAs: .unknown, error)
+        self.recordReplicaCreations(request.creations)
+        self.recordReplicaDetachment(request)
+        self.endWithoutResponse(request, writesAs: .unknown, error: error)
     }
 
     /// Records the request's reads as failed, and its writes with `verdict`.
     private func endWithoutResponse(
         _ request: RecordedRequest,
-        writesAs verdict: RecordedOutcome.Verdict,
-        _ error: String
+        writesAs verdict: RecordedOutcome.Status,
+        error: String
     ) {
         if request.page != nil { return self.recordFailure(of: request.firstID, error: error) }
         for (id, operation) in zip(request.firstID..., request.operations) {
             let verdict = operation.kind.isWrite ? verdict : .rejected
-            self.record(RecordedOutcome(verdict: verdict, error: error), of: operation, id)
+            self.recordOutcome(RecordedOutcome(verdict: verdict, error: error), of: operation, id: id)
         }
     }
 
     private func recordFailure(of id: UInt64, error: String) {
-        self.append(.fail(FailedOperation(id: id, error: self.names.text(error), time: self.loop.now)))
+        self.appendEvent(.fail(FailedOperation(id: id, error: self.names.internString(error), time: self.loop.now)))
     }
 
-    private func record(
-        _ page: RecordedPage,
-        _ id: UInt64,
-        _ response: HTTPResponse,
-        _ bytes: [UInt8]
+    private func recordPageResponse(
+        _ page: RecordedQueryPage,
+        id: UInt64,
+        response: HTTPResponse,
+        bytes: [UInt8]
     ) {
         guard response.status == 200 else {
-            return self.recordFailure(of: id, error: self.responses.errorOutcome(of: response, bytes: bytes).error)
+            return self.recordFailure(of: id, error: self.responses.parseErrorOutcome(of: response, bytes: bytes).error)
         }
         guard let body = try? JSONValue(parsing: bytes, in: response.body),
-            let (rows, last) = page.rows(body)
+            let (rows, last) = page.parseRows(in: body)
         else { return self.recordFailure(of: id, error: "rows without their keys") }
         for row in rows {
-            self.append(
+            self.appendEvent(
                 .row(
                     PageRow(
                         id: id,
-                        key: self.names.key(row.key, table: page.table),
-                        write: row.write.map { .write(self.names.write($0)) } ?? .unknown,
-                        indexKey: row.indexKey.map { self.names.text($0) }
+                        key: self.names.internKey(row.key, table: page.table),
+                        write: row.write.map { .write(self.names.internWrite($0)) } ?? .unknown,
+                        indexKey: row.indexKey.map { self.names.internString($0) }
                     )
                 )
             )
         }
-        self.append(
-            .page(PageEnd(id: id, last: last.map { self.names.text($0) }, time: self.loop.now))
+        self.appendEvent(
+            .page(PageCompletion(id: id, last: last.map { self.names.internString($0) }, time: self.loop.now))
         )
     }
 
-    private func record(_ outcome: RecordedOutcome, of operation: RecordedOperation, _ id: UInt64) {
+    private func recordOutcome(_ outcome: RecordedOutcome, of operation: RecordedOperation, id: UInt64) {
         let now = self.loop.now
         switch outcome.verdict {
         case .done:
-            let name = self.writeName(of: operation, id)
+            let name = self.writeID(of: operation, operationID: id)
             let completion = Completion(
                 id: id,
-                write: name.map { .write($0) } ?? self.observed(outcome.version, operation),
-                previous: self.observed(outcome.previous, operation),
+                write: name.map { .write($0) } ?? self.observedValue(of: outcome.version, for: operation),
+                previous: self.observedValue(of: outcome.previous, for: operation),
                 timestamp: outcome.timestamp,
                 time: now
             )
-            self.append(.ok(completion))
+            self.appendEvent(.ok(completion))
         case .rejected:
             let rejection = FailedOperation(
                 id: id,
-                error: self.names.text(outcome.error),
-                previous: self.observed(outcome.previous, operation),
+                error: self.names.internString(outcome.error),
+                previous: self.observedValue(of: outcome.previous, for: operation),
                 time: now
             )
-            self.append(.fail(rejection))
+            self.appendEvent(.fail(rejection))
         case .unknown:
-            self.append(.info(IndeterminateOperation(id: id, error: self.names.text(outcome.error), time: now)))
+            self.appendEvent(.info(IndeterminateOperation(id: id, error: self.names.internString(outcome.error), time: now)))
         }
     }
 
     private func rememberDeletion(of table: String, in region: String) {
-        if self.deleted.count >= Self.deletedMax { self.deleted.removeAll() }
-        self.deleted.insert(RegionalTable(table: table, region: region))
+        if self.deletedTables.count >= Self.deletedMax { self.deletedTables.removeAll() }
+        self.deletedTables.insert(RegionalTable(table: table, region: region))
     }
 
     /// Records the replicas among table creations whose outcome is unknown.
     ///
     /// This is safe: a replica that was not created holds no item that could be attributed to
     /// another table.
-    private func recordReplicas(_ creations: [RecordedTableCreation]) {
-        for creation in creations where creation.origin != nil { self.record(creation) }
+    private func recordReplicaCreations(_ creations: [RecordedTableCreation]) {
+        for creation in creations where creation.origin != nil { self.recordTableCreation(creation) }
     }
 
-    private func recordDisassociation(_ request: RecordedRequest) {
+    private func recordReplicaDetachment(_ request: RecordedRequest) {
         guard let (table, time) = request.disassociation, let region = self.ranks[request.region]
         else { return }
-        self.append(.disassociate(.init(self.names.table(table), in: region, time: time)))
+        self.appendEvent(.disassociate(.init(self.names.internTable(table), in: region, time: time)))
     }
 
-    private func record(_ creation: RecordedTableCreation) {
+    private func recordTableCreation(_ creation: RecordedTableCreation) {
         guard let region = self.ranks[creation.region] else { return }
         // The name is taken again, so a later CreateTable in that region is rejected.
-        self.deleted.remove(RegionalTable(table: creation.table, region: creation.region))
+        self.deletedTables.remove(RegionalTable(table: creation.table, region: creation.region))
         // Since the request began, a lagging node may have returned the previous table's schema.
         self.schemas.invalidate(creation.table, in: creation.region)
-        self.append(
+        self.appendEvent(
             .table(
                 TableCreationEvent(
-                    self.names.table(creation.table),
+                    self.names.internTable(creation.table),
                     in: region,
                     from: creation.origin.flatMap { self.ranks[$0] },
-                    isLoaded: creation.isLoaded,
+                    isPreloaded: creation.isLoaded,
                     isStrong: creation.isStrong,
                     time: self.loop.now
                 )
@@ -452,14 +452,14 @@ public final class HistoryRecorder: TrafficRecorder {
     // MARK: Names
 
     /// Returns a write's name, or nil for a read.
-    private func writeName(of operation: RecordedOperation, _ id: UInt64) -> WriteName? {
+    private func writeID(of operation: RecordedOperation, operationID id: UInt64) -> InternedWriteID? {
         guard operation.kind.isWrite else { return nil }
-        return self.names.write(operation.write ?? UnnamedWrites.name(id))
+        return self.names.internWrite(operation.write ?? WriteIDsByVersion.syntheticWriteID(for: id))
     }
 
-    private func observed(
-        _ version: RecordedOutcome.Version,
-        _ operation: RecordedOperation
+    private func observedValue(
+        of version: RecordedOutcome.ReportedItemVersion,
+        for operation: RecordedOperation
     ) -> ObservedValue {
         switch version {
         case .unreported: return .unknown
@@ -468,50 +468,50 @@ public final class HistoryRecorder: TrafficRecorder {
             // Match by timestamp first: a write that sets no `w` leaves an earlier write's in
             // place.
             let id = timestamp.flatMap {
-                self.unnamed.id($0, table: operation.table, key: operation.key)
+                self.unnamed.operationID(at: $0, table: operation.table, key: operation.key)
             }
             if let id {
-                return .write(self.names.write(UnnamedWrites.name(id)))
+                return .write(self.names.internWrite(WriteIDsByVersion.syntheticWriteID(for: id)))
             }
-            return write.map { .write(self.names.write($0)) } ?? .unknown
+            return write.map { .write(self.names.internWrite($0)) } ?? .unknown
         }
     }
 
     /// Warns once that an update kept `w`, because the checker needs unique write names.
-    private func warnOfReusedName(of operation: RecordedOperation) {
+    private func warnOfReusedWriteID(of operation: RecordedOperation) {
         guard !self.hasWarnedOfReuse else { return }
         self.hasWarnedOfReuse = true
         let text =
             "an update of \(operation.table)/\(operation.key) left the attribute w unchanged: "
             + "set a unique w on every write, or the checker cannot tell the writes apart"
-        self.append(.note(HistoryNote(self.names.text(text), time: self.loop.now)))
+        self.appendEvent(.note(HistoryNote(self.names.internString(text), time: self.loop.now)))
     }
 
     // MARK: Lines
 
     /// Adds a human-readable fault, heal or note line to the history.
-    public func annotate(kind: String, text: String, at time: UInt64?) -> Bool {
-        let annotation = HistoryNote(self.names.text(text), time: time ?? self.loop.now)
+    public func annotateHistory(kind: String, text: String, at time: UInt64?) -> Bool {
+        let annotation = HistoryNote(self.names.internString(text), time: time ?? self.loop.now)
         switch kind {
-        case "fault": self.append(.fault(annotation))
-        case "heal": self.append(.heal(annotation))
-        case "note": self.append(.note(annotation))
+        case "fault": self.appendEvent(.fault(annotation))
+        case "heal": self.appendEvent(.heal(annotation))
+        case "note": self.appendEvent(.note(annotation))
         default: return false
         }
         return true
     }
 
-    private func append(_ event: HistoryEvent) {
-        self.writer.append(event, self.names)
-        self.moveLinesToFile()
+    private func appendEvent(_ event: HistoryEvent) {
+        self.writer.appendEvent(event, names: self.names)
+        self.writeBufferedLines()
         self.namedCount += 1
         if self.namedCount == Self.namedMax {
             self.namedCount = 0
-            self.names = HistoryNames(regions: self.names.regions)
+            self.names = HistoryStringTable(regions: self.names.regions)
         }
     }
 
-    private func moveLinesToFile() {
+    private func writeBufferedLines() {
         let lines = self.writer.takeBytes()
         self.file.append { $0.append(contentsOf: lines) }
     }

@@ -32,7 +32,7 @@ final class KeySchemaCache {
 
     init(on loop: EventLoop) { self.loop = loop }
 
-    func keys(of table: String, in region: String) -> TableKeys? {
+    func cachedKeySchema(of table: String, in region: String) -> TableKeys? {
         self.known[RegionalTable(region: region, table: table)]
     }
 
@@ -42,7 +42,7 @@ final class KeySchemaCache {
     }
 
     /// Queries the region's nodes in order until one gives a definite response.
-    func fetch(
+    func fetchKeySchema(
         _ table: String,
         in region: String,
         from ports: [UInt16],
@@ -67,19 +67,19 @@ final class KeySchemaCache {
     ) {
         guard let port = ports.first else { return done(.unreachable) }
         let body: JSONValue = ["TableName": .string(table)]
-        let query = HTTPRequestBuilder.amazonJSON(
+        let query = HTTPRequestBuilder.awsJSONRequest(
             ServiceOperation.describeTable.target,
             host: "127.0.0.1"
         )
-        let request = query.bytes(body: body.serialized())
-        self.loop.exchange(request, port: port, timeout: Self.timeout) {
-            if let result = (try? $0.get()).flatMap(Self.lookupResult) { return done(result) }
+        let request = query.serialize(body: body.serialized())
+        self.loop.sendHTTPRequest(request, port: port, timeout: Self.timeout) {
+            if let result = (try? $0.get()).flatMap(Self.parseDescribeResponse) { return done(result) }
             self.describeTable(at: ports.dropFirst(), named: table, done)
         }
     }
 
     /// Returns nil if the response does not say whether the table exists.
-    private static func lookupResult(_ response: ReceivedResponse) -> LookupResult? {
+    private static func parseDescribeResponse(_ response: ReceivedResponse) -> LookupResult? {
         guard let json = response.json else { return nil }
         if response.status == 200, let keys = TableKeys(json["Table"]) { return .known(keys) }
         return json.errorName == "ResourceNotFoundException" ? .absent : nil

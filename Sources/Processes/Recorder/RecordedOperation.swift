@@ -26,13 +26,13 @@ struct RecordedOperation: Equatable {
     var isPartial = false
     /// The statement's position in its request.
     var slot = 0
-    var call = RecordedWriteDetails()
+    var details = RecordedWriteDetails()
 
     /// The attribute by which workloads name their writes.
     static let writeAttribute = Array("w".utf8)
 
     /// Returns a value of `w` as a write name, if a node can return it in a header.
-    static func writeName(_ bytes: [UInt8]) -> String? {
+    static func parseWriteID(_ bytes: [UInt8]) -> String? {
         guard (1...256).contains(bytes.count), bytes.allSatisfy({ $0 > 0x20 && $0 < 0x7F }) else {
             return nil
         }
@@ -40,14 +40,14 @@ struct RecordedOperation: Equatable {
     }
 
     /// Returns the write name of an item in JSON.
-    static func writeName(ofItem item: JSONValue) -> String? {
-        item["w"]?["S"]?.string.flatMap { self.writeName(Array($0.utf8)) }
+    static func writeID(ofItem item: JSONValue) -> String? {
+        item["w"]?["S"]?.string.flatMap { self.parseWriteID(Array($0.utf8)) }
     }
 }
 
 extension RecordedOperation {
     /// Returns the tables whose items a recorded operation accesses, or none for other operations.
-    static func tables(of operation: Operation) -> [String] {
+    static func accessedTables(of operation: Operation) -> [String] {
         switch operation {
         case .write(let write): [write.table]
         case .getItem(let request): [request.table]
@@ -63,21 +63,21 @@ extension RecordedOperation {
     }
 
     /// Returns a request's single-item operations, except those whose key a node will reject.
-    static func all(
+    static func itemOperations(
         in operation: Operation,
-        _ schema: @escaping (_ table: String) -> KeySchema?
+        schema: @escaping (_ table: String) -> KeySchema?
     ) -> [RecordedOperation] {
         let maker = RecordedOperationBuilder(schema: schema)
         switch operation {
-        case .write(let write): return [maker.operation(for: write)].compactMap { $0 }
+        case .write(let write): return [maker.makeOperation(for: write)].compactMap { $0 }
         case .getItem(let request):
-            var made = maker.make(.get, request.table, request.key)
+            var made = maker.makeOperation(.get, table: request.table, item: request.key)
             made?.isConsistent = request.consistentRead
             return [made].compactMap { $0 }
         case .batchGetItem(let request):
             return request.tables.flatMap { table in
                 table.keys.compactMap { key in
-                    var made = maker.make(.get, table.table, key)
+                    var made = maker.makeOperation(.get, table: table.table, item: key)
                     made?.isConsistent = table.consistentRead ?? false
                     return made
                 }
@@ -86,14 +86,14 @@ extension RecordedOperation {
             return request.tables.flatMap { table in
                 table.writes.compactMap { write in
                     switch write {
-                    case .put(let item): maker.make(.put, table.table, item)
-                    case .delete(let key): maker.make(.delete, table.table, key)
+                    case .put(let item): maker.makeOperation(.put, table: table.table, item: item)
+                    case .delete(let key): maker.makeOperation(.delete, table: table.table, item: key)
                     }
                 }
             }
-        case .transactGetItems(let request): return maker.allOrNone(request.gets.map(maker.operation))
-        case .transactWriteItems(let request): return maker.allOrNone(request.actions.map(maker.operation))
-        case .statement(let request): return self.all(in: request, schema)
+        case .transactGetItems(let request): return maker.partsIfAllValid(request.gets.map(maker.makeOperation))
+        case .transactWriteItems(let request): return maker.partsIfAllValid(request.actions.map(maker.makeOperation))
+        case .statement(let request): return self.itemOperations(inStatement: request, schema: schema)
         case .query, .scan, .table, .stream, .load, .immediate, .searchVectors: return []
         }
     }
@@ -104,30 +104,30 @@ private struct RecordedOperationBuilder {
     let schema: (_ table: String) -> KeySchema?
 
     /// Builds one operation, or returns nil if a node will reject its key.
-    func make(
+    func makeOperation(
         _ kind: OperationKind,
-        _ table: String,
-        _ item: Item,
+        table: String,
+        item: Item,
         condition: [UInt8]? = nil,
         update: [UInt8]? = nil,
-        _ bindings: ExpressionBindings = ExpressionBindings()
+        bindings: ExpressionBindings = ExpressionBindings()
     ) -> RecordedOperation? {
         guard let schema = self.schema(table), let key = try? ItemKey(schema, from: item) else {
             return nil
         }
-        var made = RecordedOperation(kind: kind, table: table, key: key.text(schema))
+        var made = RecordedOperation(kind: kind, table: table, key: key.formatted(schema: schema))
         if kind == .put {
             made.write = item[RecordedOperation.writeAttribute]?.string
-                .flatMap(RecordedOperation.writeName)
-            made.call.setItem(item)
+                .flatMap(RecordedOperation.parseWriteID)
+            made.details.setItem(item)
         }
-        if let update = update.map({ ExpressionText($0, bindings) }) {
+        if let update = update.map({ TokenizedExpression($0, bindings) }) {
             made.write = update.assignedWrite
-            made.call.setUpdate(update)
+            made.details.setUpdateExpression(update)
         }
-        if let condition = condition.map({ ExpressionText($0, bindings) }) {
-            made.condition = condition.condition(schema)
-            made.call.condition = condition.resolved
+        if let condition = condition.map({ TokenizedExpression($0, bindings) }) {
+            made.condition = condition.parseCondition(schema: schema)
+            made.details.condition = condition.resolved
         }
         return made
     }
@@ -136,20 +136,20 @@ private struct RecordedOperationBuilder {
 
     /// Returns a transaction's parts in order, or none if a key is invalid, because then nothing
     /// executes.
-    func allOrNone(_ parts: [RecordedOperation?]) -> [RecordedOperation] {
+    func partsIfAllValid(_ parts: [RecordedOperation?]) -> [RecordedOperation] {
         let made = parts.compactMap { $0 }
         return made.count == parts.count ? made : []
     }
 
-    func operation(for get: TransactGet) -> RecordedOperation? {
-        var made = self.make(.get, get.table, get.key)
+    func makeOperation(for get: TransactGet) -> RecordedOperation? {
+        var made = self.makeOperation(.get, table: get.table, item: get.key)
         made?.isConsistent = true
         made?.isPartial = get.projection != nil
         return made
     }
 
     /// Builds a write's operation; a condition check becomes a strongly consistent read.
-    func operation(for write: ItemWrite) -> RecordedOperation? {
+    func makeOperation(for write: ItemWrite) -> RecordedOperation? {
         var update: [UInt8]?
         let kind: OperationKind
         switch write.action {
@@ -158,22 +158,22 @@ private struct RecordedOperationBuilder {
         case .delete: kind = .delete
         case .check: kind = .get
         }
-        var made = self.make(
+        var made = self.makeOperation(
             kind,
-            write.table,
-            write.key,
+            table: write.table,
+            item: write.key,
             condition: write.options.condition,
             update: update,
-            write.options.bindings
+            bindings: write.options.bindings
         )
         made?.isConsistent = kind == .get
-        made?.call.setLegacy(write)
+        made?.details.setLegacyParameters(write)
         return made
     }
 }
 
 /// A tokenized expression, for matching the few forms that a history understands.
-public struct ExpressionText {
+public struct TokenizedExpression {
     private let text: [UInt8]
     let bindings: ExpressionBindings
     /// The names, placeholders, keywords and single-character symbols, without whitespace.
@@ -207,15 +207,15 @@ public struct ExpressionText {
     }
 
     /// Returns the condition in a form that a checker can evaluate, or else as text.
-    public func condition(_ schema: KeySchema) -> RecordedCondition {
-        if self.tokens.count == 4, self.isSymbol(1, "("), self.isSymbol(3, ")"),
+    public func parseCondition(schema: KeySchema) -> RecordedCondition {
+        if self.tokens.count == 4, self.isSymbol(at: 1, "("), self.isSymbol(at: 3, ")"),
             schema.isKey(self.attributeName(at: 2))
         {
             if self.tokens[0].elementsEqual("attribute_exists".utf8) { return .exists(true) }
             if self.tokens[0].elementsEqual("attribute_not_exists".utf8) { return .exists(false) }
         }
-        if self.tokens.count == 3, self.isSymbol(1, "="),
-            self.attributeName(at: 0) == RecordedOperation.writeAttribute, let id = self.writeName(2)
+        if self.tokens.count == 3, self.isSymbol(at: 1, "="),
+            self.attributeName(at: 0) == RecordedOperation.writeAttribute, let id = self.boundWriteID(at: 2)
         {
             return .previous(id)
         }
@@ -224,24 +224,24 @@ public struct ExpressionText {
 
     /// The string that an update expression assigns to `w`, as in `SET …, w = :id, …`.
     public var assignedWrite: String? {
-        for index in self.tokens.indices.dropFirst() where self.isSymbol(index, "=") {
+        for index in self.tokens.indices.dropFirst() where self.isSymbol(at: index, "=") {
             guard self.attributeName(at: index - 1) == RecordedOperation.writeAttribute,
-                index >= 2, self.isSymbol(index - 2, ",") || self.isKeyword(index - 2),
-                index + 1 < self.tokens.count, let id = self.writeName(index + 1)
+                index >= 2, self.isSymbol(at: index - 2, ",") || self.isKeyword(at: index - 2),
+                index + 1 < self.tokens.count, let id = self.boundWriteID(at: index + 1)
             else { continue }
             let end = index + 2
-            if end == self.tokens.count || self.isSymbol(end, ",") || self.isKeyword(end) {
+            if end == self.tokens.count || self.isSymbol(at: end, ",") || self.isKeyword(at: end) {
                 return id
             }
         }
         return nil
     }
 
-    private func isSymbol(_ index: Int, _ sign: Unicode.Scalar) -> Bool {
+    private func isSymbol(at index: Int, _ sign: Unicode.Scalar) -> Bool {
         self.tokens[index].count == 1 && self.tokens[index].first == UInt8(ascii: sign)
     }
 
-    private func isKeyword(_ index: Int) -> Bool {
+    private func isKeyword(at index: Int) -> Bool {
         let word = String(decoding: self.tokens[index], as: UTF8.self).lowercased()
         return ["set", "remove", "add", "delete"].contains(word)
     }
@@ -254,12 +254,12 @@ public struct ExpressionText {
     }
 
     /// The write's name for which a token stands.
-    private func writeName(_ index: Int) -> String? {
+    private func boundWriteID(at index: Int) -> String? {
         let token = self.tokens[index]
         guard
             let bound = self.bindings.values?.first(where: { $0.placeholder.elementsEqual(token) }),
             case .string(let bytes) = bound.value
         else { return nil }
-        return RecordedOperation.writeName(bytes)
+        return RecordedOperation.parseWriteID(bytes)
     }
 }

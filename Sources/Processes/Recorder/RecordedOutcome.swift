@@ -7,7 +7,7 @@ import RequestFaults
 
 /// The outcome of one operation, as far as its response reveals it.
 struct RecordedOutcome: Equatable {
-    enum Verdict: Equatable {
+    enum Status: Equatable {
         case done
         /// The operation has had no effect and never will.
         case rejected
@@ -16,7 +16,7 @@ struct RecordedOutcome: Equatable {
     }
 
     /// The version of an item that a response reports.
-    enum Version: Equatable {
+    enum ReportedItemVersion: Equatable {
         /// The response does not report the version.
         case unreported
         /// There is no item.
@@ -25,13 +25,13 @@ struct RecordedOutcome: Equatable {
         case item(write: String?, HistoryTimestamp?)
     }
 
-    var verdict: Verdict
+    var verdict: Status
     /// The error's name, which is empty on success.
     var error = ""
     /// The version that was read.
-    var version = Version.unreported
+    var version = ReportedItemVersion.unreported
     /// The version that was replaced, or that a condition saw.
-    var previous = Version.unreported
+    var previous = ReportedItemVersion.unreported
     var timestamp: HistoryTimestamp?
     /// Whether an update set no `w` on an item that already has one.
     var keepsOldName = false
@@ -51,17 +51,17 @@ struct ResponseOutcomeReader {
     private static let partialBatchError = "ItemCollectionSizeLimitExceededException"
 
     /// Returns the outcomes of a request's operations, in order.
-    func outcomes(
+    func parseOutcomes(
         of operations: [RecordedOperation],
-        _ form: RecordedRequestKind,
-        _ response: HTTPResponse,
-        _ bytes: [UInt8],
-        _ schema: (_ table: String) -> KeySchema?
+        kind form: RecordedRequestKind,
+        response: HTTPResponse,
+        bytes: [UInt8],
+        schema: (_ table: String) -> KeySchema?
     ) -> [RecordedOutcome] {
         let transaction = form == .transaction ? TransactionOutcomeReader(response, bytes) : nil
         guard response.status == 200 else {
-            let rejection = self.errorOutcome(of: response, bytes: bytes)
-            if let cancelled = transaction?.cancellation(of: operations, rejection.error) {
+            let rejection = self.parseErrorOutcome(of: response, bytes: bytes)
+            if let cancelled = transaction?.cancelledOutcomes(of: operations, error: rejection.error) {
                 return cancelled
             }
             return operations.map { operation in
@@ -79,7 +79,7 @@ struct ResponseOutcomeReader {
         }
         if let transaction { return transaction.outcomes(of: operations) }
         guard form == .batch || form == .statements else {
-            return operations.map { self.outcome(of: $0, response, bytes) }
+            return operations.map { self.parseOutcome(of: $0, response: response, bytes: bytes) }
         }
         guard let body = try? JSONValue(parsing: bytes, in: response.body) else {
             return operations.map { _ in RecordedOutcome(verdict: .unknown, error: "no JSON") }
@@ -92,14 +92,14 @@ struct ResponseOutcomeReader {
         return operations.map { reply.outcome(of: $0) }
     }
 
-    private func outcome(
+    private func parseOutcome(
         of operation: RecordedOperation,
-        _ response: HTTPResponse,
-        _ bytes: [UInt8]
+        response: HTTPResponse,
+        bytes: [UInt8]
     ) -> RecordedOutcome {
         let versions = VersionHeaderEntry(response, bytes)
         var outcome = RecordedOutcome(verdict: .done)
-        outcome.timestamp = Self.timestamp(versions.timestamp)
+        outcome.timestamp = Self.parseTimestamp(versions.timestamp)
         switch operation.kind {
         case .put, .update:
             outcome.previous = versions.previousVersion
@@ -109,13 +109,13 @@ struct ResponseOutcomeReader {
             // A tombstone has a timestamp too, so only the body shows that the item is absent.
             let body = versions.write.isEmpty ? try? JSONValue(parsing: bytes, in: response.body) : nil
             let isAbsent = body.map { $0["Item"] == nil } ?? false
-            outcome.version = versions.currentVersion(isShown: !isAbsent, isPartial: false)
+            outcome.version = versions.currentVersion(hasItem: !isAbsent, isProjected: false)
         }
         return outcome
     }
 
     /// Returns the outcome of a response other than 200.
-    func errorOutcome(of response: HTTPResponse, bytes: [UInt8]) -> RecordedOutcome {
+    func parseErrorOutcome(of response: HTTPResponse, bytes: [UInt8]) -> RecordedOutcome {
         let body = try? JSONValue(parsing: bytes, in: response.body)
         let name = body?.errorName ?? "status \(response.status)"
         let isCertain = (400..<500).contains(response.status)
@@ -130,12 +130,12 @@ struct ResponseOutcomeReader {
     // MARK: Versions
 
     /// Returns an item's version from its `w`, because batch responses have no version headers.
-    static func version(ofItem item: JSONValue) -> RecordedOutcome.Version {
-        .item(write: RecordedOperation.writeName(ofItem: item), nil)
+    static func version(ofItem item: JSONValue) -> RecordedOutcome.ReportedItemVersion {
+        .item(write: RecordedOperation.writeID(ofItem: item), nil)
     }
 
     /// Reads `time.rank`.
-    static func timestamp(_ text: [UInt8]) -> HistoryTimestamp? {
+    static func parseTimestamp(_ text: [UInt8]) -> HistoryTimestamp? {
         guard let dot = text.firstIndex(of: UInt8(ascii: ".")),
             let time = UInt64(String(decoding: text[..<dot], as: UTF8.self)),
             let rank = RegionRank(String(decoding: text[(dot + 1)...], as: UTF8.self))
@@ -151,7 +151,7 @@ private struct BatchOutcomeReader {
         var key: String
     }
 
-    private var read: [ItemID: RecordedOutcome.Version] = [:]
+    private var read: [ItemID: RecordedOutcome.ReportedItemVersion] = [:]
     /// The tables whose items a projection returned without their keys.
     private var keyless: Set<String> = []
     private var unprocessed: Set<ItemID> = []
@@ -159,18 +159,18 @@ private struct BatchOutcomeReader {
     init(_ body: JSONValue, _ schema: (_ table: String) -> KeySchema?) {
         func id(_ table: String, _ item: JSONValue?) -> ItemID? {
             // Responses repeat the ARN by which the request named a table.
-            let table = RequestSummary.tableName(table)
+            let table = RequestSummary.extractTableName(table)
             guard let item, let schema = schema(table),
-                let key = try? ItemKey(schema, from: ItemJSON.read(item.serialized()))
+                let key = try? ItemKey(schema, from: ItemJSON.parseItem(item.serialized()))
             else { return nil }
-            return ItemID(table: table, key: key.text(schema))
+            return ItemID(table: table, key: key.formatted(schema: schema))
         }
         for table in body["Responses"]?.members ?? [] {
             for item in table.value.array ?? [] {
                 if let id = id(table.name, item) {
                     self.read[id] = ResponseOutcomeReader.version(ofItem: item)
                 } else {
-                    self.keyless.insert(RequestSummary.tableName(table.name))
+                    self.keyless.insert(RequestSummary.extractTableName(table.name))
                 }
             }
         }
@@ -203,19 +203,19 @@ private struct BatchOutcomeReader {
 
 extension VersionHeaderEntry {
     /// The version that a write replaced or a condition saw; no timestamp means no item.
-    var previousVersion: RecordedOutcome.Version {
+    var previousVersion: RecordedOutcome.ReportedItemVersion {
         guard !self.previousTimestamp.isEmpty else { return .absent }
-        return .item(write: Self.text(self.previousWrite), ResponseOutcomeReader.timestamp(self.previousTimestamp))
+        return .item(write: Self.decodeWriteID(self.previousWrite), ResponseOutcomeReader.parseTimestamp(self.previousTimestamp))
     }
 
     /// Returns the version that was read; a tombstone has a timestamp too.
-    func currentVersion(isShown: Bool, isPartial: Bool) -> RecordedOutcome.Version {
-        let isThere = isShown || !self.write.isEmpty
+    func currentVersion(hasItem: Bool, isProjected isPartial: Bool) -> RecordedOutcome.ReportedItemVersion {
+        let isThere = hasItem || !self.write.isEmpty
         guard isThere else { return isPartial && !self.timestamp.isEmpty ? .unreported : .absent }
-        return .item(write: Self.text(self.write), ResponseOutcomeReader.timestamp(self.timestamp))
+        return .item(write: Self.decodeWriteID(self.write), ResponseOutcomeReader.parseTimestamp(self.timestamp))
     }
 
-    private static func text(_ write: [UInt8]) -> String? {
+    private static func decodeWriteID(_ write: [UInt8]) -> String? {
         write.isEmpty ? nil : String(decoding: write, as: UTF8.self)
     }
 }

@@ -10,7 +10,7 @@ final class RecordedRequest: RequestRecord {
     let region: String
     let form: RecordedRequestKind
     /// A page of a query or scan, in place of operations.
-    var page: RecordedPage?
+    var page: RecordedQueryPage?
     /// The tables and replicas that the request creates.
     var creations: [RecordedTableCreation] = []
     /// The table that the request deletes.

@@ -9,9 +9,9 @@ import PartiQL
 /// Like batch responses, their responses carry no timestamps. An UPDATE that does not set `w` is
 /// therefore omitted: judged by write names, the item is unchanged.
 extension RecordedOperation {
-    static func all(
-        in operation: StatementOperation,
-        _ schema: (_ table: String) -> KeySchema?
+    static func itemOperations(
+        inStatement operation: StatementOperation,
+        schema: (_ table: String) -> KeySchema?
     ) -> [RecordedOperation] {
         let members: [(Statement, isConsistent: Bool)?] =
             switch operation {
@@ -42,42 +42,42 @@ extension RecordedOperation {
             guard selection.source.index == nil, selection.list == nil,
                 let plan = try? ReadPlan(selection, keys: schema, isIndex: false)
             else { return nil }
-            item = plan.singleItemBranch(keys: schema)?.key(schema)
+            item = plan.singleItemLookup(keys: schema)?.makePrimaryKey(schema)
             self.init(kind: .get, table: statement.table, key: "")
         case .insert(let insertion):
             item = insertion.item
             self.init(kind: .put, table: statement.table, key: "")
-            self.write = insertion.item[Self.writeAttribute]?.string.flatMap(Self.writeName)
+            self.write = insertion.item[Self.writeAttribute]?.string.flatMap(Self.parseWriteID)
             self.condition = .exists(false)
-            self.call.setItem(insertion.item)
-            self.call.condition = RecordedWriteDetails.truncated(
+            self.details.setItem(insertion.item)
+            self.details.condition = RecordedWriteDetails.truncateText(
                 Array("attribute_not_exists(".utf8) + schema.partitionKey.name + ")".utf8
             )
         case .update(let change), .delete(let change):
-            let target = try? change.key(schema)
+            let target = try? change.extractPrimaryKey(schema)
             item = target?.key
             self.init(
                 kind: change.update == nil ? .delete : .update,
                 table: statement.table,
                 key: ""
             )
-            if let update = change.update.map(ExpressionText.init) {
+            if let update = change.update.map(TokenizedExpression.init) {
                 guard let write = update.assignedWrite else { return nil }
                 self.write = write
-                self.call.setUpdate(update)
+                self.details.setUpdateExpression(update)
             }
             // A WHERE clause that only selects the item is not a condition.
             if target?.isConditional == true {
-                self.call.condition = change.condition.map { ExpressionText($0.clause).resolved }
+                self.details.condition = change.condition.map { TokenizedExpression($0.clause).resolved }
             }
         case .exists: return nil
         }
         guard let item, let key = try? ItemKey(schema, from: item) else { return nil }
-        self.key = key.text(schema)
+        self.key = key.formatted(schema: schema)
     }
 }
 
-extension ExpressionText {
+extension TokenizedExpression {
     fileprivate init(_ clause: TranslatedClause) { self.init(clause.text, ExpressionBindings(of: clause)) }
 }
 

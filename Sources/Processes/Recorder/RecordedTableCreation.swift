@@ -29,7 +29,7 @@ struct RecordedTableCreation: Equatable {
     }
 
     /// Returns the tables and replicas that an operation creates in any region.
-    static func all(in operation: Operation, of region: String) -> [RecordedTableCreation] {
+    static func findCreations(in operation: Operation, region: String) -> [RecordedTableCreation] {
         switch operation {
         case .table(.create(let request)): [RecordedTableCreation(table: request.table, region: region)]
         case .table(.update(let request)):

@@ -17,14 +17,14 @@ struct RecordedWriteDetails: Equatable {
 
     mutating func setItem(_ item: Item) {
         self.digest = XXHash64.hash(item.bytes)
-        self.value = Self.truncated(ValueText.text(of: .map(item.unpacked())))
+        self.value = Self.truncateText(HistoryValueFormatter.format(.map(item.unpacked())))
     }
 
-    mutating func setUpdate(_ expression: ExpressionText) {
+    mutating func setUpdateExpression(_ expression: TokenizedExpression) {
         self.update = expression.tokens.isEmpty ? nil : expression.resolved
         let bound = (expression.bindings.values ?? []).map { ($0.placeholder[...], $0.value) }
         let values = Dictionary(bound) { first, _ in first }
-        self.value = expression.tokens.isEmpty ? nil : expression.resolved(with: values)
+        self.value = expression.tokens.isEmpty ? nil : expression.resolvePlaceholders(with: values)
         var (clause, isIdempotent) = ("", true)
         for token in expression.tokens {
             let word = String(decoding: token, as: UTF8.self).lowercased()
@@ -36,11 +36,11 @@ struct RecordedWriteDetails: Equatable {
                 (self.effect, isIdempotent) = (self.effect ?? .append, isIdempotent && isAdded)
             }
         }
-        self.digest = isIdempotent ? expression.digest(values) : nil
+        self.digest = isIdempotent ? expression.computeHash(values: values) : nil
     }
 
     /// Takes the legacy parameters `AttributeUpdates` and `Expected`, written as expressions.
-    mutating func setLegacy(_ write: ItemWrite) {
+    mutating func setLegacyParameters(_ write: ItemWrite) {
         if case .update(_, nil) = write.action {
             var bindings = ExpressionBindings(names: [], values: [])
             let clauses = write.attributeUpdates.enumerated().map { index, update in
@@ -52,7 +52,7 @@ struct RecordedWriteDetails: Equatable {
                     ? "SET \(name) = \(value)"
                     : "\(update.action == .add ? "ADD" : "DELETE") \(name) \(value)"
             }
-            self.setUpdate(ExpressionText(Array(clauses.joined(separator: " ").utf8), bindings))
+            self.setUpdateExpression(TokenizedExpression(Array(clauses.joined(separator: " ").utf8), bindings))
         }
         guard let expected = write.options.expected, !expected.conditions.isEmpty else { return }
         let tests = expected.conditions.map { test in
@@ -65,47 +65,47 @@ struct RecordedWriteDetails: Equatable {
             }
         }
         let text = tests.joined(separator: expected.isDisjunction ? " OR " : " AND ")
-        self.condition = Self.truncated(Array(text.utf8))
+        self.condition = Self.truncateText(Array(text.utf8))
     }
 
-    func request(api: String, _ names: inout HistoryNames) -> WriteRequest {
-        var request = WriteRequest(api: names.text(api))
-        request.update = self.update.map { names.text($0) }
-        request.condition = self.condition.map { names.text($0) }
+    func makeWriteRequest(api: String, names: inout HistoryStringTable) -> WriteRequest {
+        var request = WriteRequest(api: names.internString(api))
+        request.update = self.update.map { names.internString($0) }
+        request.condition = self.condition.map { names.internString($0) }
         request.effect = self.effect
         // Every JSON reader represents 53 bits exactly.
         request.digest = self.digest.map { $0 >> 11 }
-        request.value = self.value.map { names.text($0) }
+        request.value = self.value.map { names.internString($0) }
         return request
     }
 
-    static func truncated(_ text: [UInt8], max: Int = expressionBytesMax) -> String {
+    static func truncateText(_ text: [UInt8], max: Int = expressionBytesMax) -> String {
         guard text.count > max else { return String(decoding: text, as: UTF8.self) }
         let end = text[...max].lastIndex { !UTF8.isContinuation($0) } ?? 0
         return String(decoding: text[..<end], as: UTF8.self) + "…"
     }
 }
 
-extension ExpressionText {
+extension TokenizedExpression {
     /// The text with attribute names in place of their placeholders, and single spaces.
-    var resolved: String { self.resolved(with: [:]) }
+    var resolved: String { self.resolvePlaceholders(with: [:]) }
 
     /// Returns the text with attribute names and `values` in place of their placeholders.
-    fileprivate func resolved(with values: [ArraySlice<UInt8>: AttributeValue]) -> String {
+    fileprivate func resolvePlaceholders(with values: [ArraySlice<UInt8>: AttributeValue]) -> String {
         var (text, end) = ([UInt8](), 0)
         for token in self.tokens where text.count <= RecordedWriteDetails.expressionBytesMax {
             if token.startIndex > end, !text.isEmpty { text.append(0x20) }
             let isName = token.first == UInt8(ascii: "#")
             let bound =
                 isName ? self.bindings.names?.first { $0.placeholder.elementsEqual(token) } : nil
-            text += (bound?.name ?? values[token].map(ValueText.text))?[...] ?? token
+            text += (bound?.name ?? values[token].map(HistoryValueFormatter.format))?[...] ?? token
             end = token.endIndex
         }
-        return RecordedWriteDetails.truncated(text)
+        return RecordedWriteDetails.truncateText(text)
     }
 
     /// A hash of the text, with the names and values in place of their placeholders.
-    fileprivate func digest(_ values: [ArraySlice<UInt8>: AttributeValue]) -> UInt64 {
+    fileprivate func computeHash(values: [ArraySlice<UInt8>: AttributeValue]) -> UInt64 {
         let names = (self.bindings.names ?? []).map {
             ($0.placeholder[...], XXHash64.hash($0.name))
         }

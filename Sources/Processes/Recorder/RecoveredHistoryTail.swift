@@ -7,9 +7,9 @@ import History
 /// Only the end of a long file is read, because clients are waiting for the new gateway.
 struct RecoveredHistoryTail {
     private(set) var lastID: UInt64 = 0
-    private(set) var unnamed = UnnamedWrites()
+    private(set) var unnamed = WriteIDsByVersion()
     /// The unnamed writes whose completion has not been read.
-    private var open: [UInt64: KeyName] = [:]
+    private var pendingWrites: [UInt64: InternedKey] = [:]
 
     /// The most bytes to read, which takes about a quarter of a second.
     private static let bytesMax = 32 << 20
@@ -29,43 +29,43 @@ struct RecoveredHistoryTail {
             try reader.feed(Array(head[..<headEnd])) { (_, _) throws(HistoryError) in }
             try reader.feed(Array(tail)) { (event, _) throws(HistoryError) in events.append(event) }
         } catch {
-            throw Self.cannotContinue(file, reason: error.description)
+            throw Self.cannotResumeError(file, reason: error.description)
         }
         guard reader.header.host == .gateway, reader.header.regions == regions else {
-            throw Self.cannotContinue(file, reason: "it belongs to another cluster")
+            throw Self.cannotResumeError(file, reason: "it belongs to another cluster")
         }
-        for event in events { self.replay(event, reader.names) }
-        self.open = [:]
+        for event in events { self.replayEvent(event, names: reader.names) }
+        self.pendingWrites = [:]
     }
 
-    private static func cannotContinue(_ file: AppendFile, reason: String) -> LoopError {
+    private static func cannotResumeError(_ file: AppendFile, reason: String) -> LoopError {
         LoopError(code: 0, description: "the history \(file.path) cannot be continued: \(reason)")
     }
 
-    private mutating func replay(_ event: HistoryEvent, _ names: HistoryNames) {
+    private mutating func replayEvent(_ event: HistoryEvent, names: HistoryStringTable) {
         switch event {
         case .invoke(let invocation):
             self.lastID = max(self.lastID, invocation.id)
-            let name = Array(UnnamedWrites.name(invocation.id).utf8)
+            let name = Array(WriteIDsByVersion.syntheticWriteID(for: invocation.id).utf8)
             guard let write = invocation.write, names.bytes(of: write) == name else { return }
-            self.open[invocation.id] = invocation.key
+            self.pendingWrites[invocation.id] = invocation.key
         case .ok(let completion):
             self.lastID = max(self.lastID, completion.id)
-            guard let key = self.open.removeValue(forKey: completion.id),
+            guard let key = self.pendingWrites.removeValue(forKey: completion.id),
                 let timestamp = completion.timestamp
             else { return }
             self.unnamed.insert(
                 timestamp,
-                table: String(decoding: names.tableBytes(of: key), as: UTF8.self),
+                table: String(decoding: names.tableNameBytes(of: key), as: UTF8.self),
                 key: String(decoding: names.bytes(of: key), as: UTF8.self),
-                completion.id
+                operationID: completion.id
             )
         case .fail(let rejection):
             self.lastID = max(self.lastID, rejection.id)
-            self.open[rejection.id] = nil
+            self.pendingWrites[rejection.id] = nil
         case .info(let inconclusive):
             self.lastID = max(self.lastID, inconclusive.id)
-            self.open[inconclusive.id] = nil
+            self.pendingWrites[inconclusive.id] = nil
         case .pageRequest(let request): self.lastID = max(self.lastID, request.id)
         case .row(let row): self.lastID = max(self.lastID, row.id)
         case .page(let end): self.lastID = max(self.lastID, end.id)

@@ -10,7 +10,7 @@ struct TransactionOutcomeReader {
     private let body: JSONValue?
 
     init(_ response: HTTPResponse, _ bytes: [UInt8]) {
-        self.versions = VersionHeaders.entries(in: bytes[response.versions]) ?? []
+        self.versions = VersionHeaders.parseEntries(in: bytes[response.versions]) ?? []
         self.body = try? JSONValue(parsing: bytes, in: response.body)
     }
 
@@ -19,7 +19,7 @@ struct TransactionOutcomeReader {
         let isRepeated = self.isIdempotentReplay(parts)
         let reads = self.body?["Responses"]?.array
         return parts.enumerated().map { index, part in
-            let version = self.version(index)
+            let version = self.itemVersion(at: index)
             if isRepeated {
                 return part.kind == .get
                     ? RecordedOutcome(verdict: .done)
@@ -27,15 +27,15 @@ struct TransactionOutcomeReader {
             }
             var outcome = RecordedOutcome(verdict: .done)
             if part.kind.isWrite {
-                outcome.timestamp = ResponseOutcomeReader.timestamp(version.timestamp)
+                outcome.timestamp = ResponseOutcomeReader.parseTimestamp(version.timestamp)
                 outcome.previous = version.previousVersion
                 outcome.keepsOldName = part.write == nil && !version.write.isEmpty
             } else if let reads {
-                outcome.timestamp = ResponseOutcomeReader.timestamp(version.timestamp)
+                outcome.timestamp = ResponseOutcomeReader.parseTimestamp(version.timestamp)
                 let isShown = index < reads.count && reads[index]["Item"] != nil
-                outcome.version = version.currentVersion(isShown: isShown, isPartial: part.isPartial)
+                outcome.version = version.currentVersion(hasItem: isShown, isProjected: part.isPartial)
             } else {
-                outcome.timestamp = ResponseOutcomeReader.timestamp(version.previousTimestamp)
+                outcome.timestamp = ResponseOutcomeReader.parseTimestamp(version.previousTimestamp)
                 outcome.version = version.previousVersion
             }
             return outcome
@@ -48,11 +48,11 @@ struct TransactionOutcomeReader {
     /// The only other write without a timestamp is a delete of a missing item.
     private func isIdempotentReplay(_ parts: [RecordedOperation]) -> Bool {
         let writes = parts.indices.filter { parts[$0].kind.isWrite }
-        return !writes.isEmpty && writes.allSatisfy { self.version($0).timestamp.isEmpty }
+        return !writes.isEmpty && writes.allSatisfy { self.itemVersion(at: $0).timestamp.isEmpty }
     }
 
     /// Returns the outcomes of a cancelled transaction, or nil if the response is another error.
-    func cancellation(of parts: [RecordedOperation], _ error: String) -> [RecordedOutcome]? {
+    func cancelledOutcomes(of parts: [RecordedOperation], error: String) -> [RecordedOutcome]? {
         guard let reasons = self.body?["CancellationReasons"]?.array, reasons.count == parts.count
         else { return nil }
         return reasons.enumerated().map { index, reason in
@@ -60,12 +60,12 @@ struct TransactionOutcomeReader {
                 return RecordedOutcome(verdict: .rejected, error: error)
             }
             var outcome = RecordedOutcome(verdict: .rejected, error: FailedOperation.conditionFailed)
-            if !self.versions.isEmpty { outcome.previous = self.version(index).previousVersion }
+            if !self.versions.isEmpty { outcome.previous = self.itemVersion(at: index).previousVersion }
             return outcome
         }
     }
 
-    private func version(_ index: Int) -> VersionHeaderEntry {
+    private func itemVersion(at index: Int) -> VersionHeaderEntry {
         index < self.versions.count ? self.versions[index] : VersionHeaderEntry()
     }
 }

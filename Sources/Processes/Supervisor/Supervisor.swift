@@ -15,7 +15,7 @@ import Timeline
 /// The supervisor decides nothing about data, and no component refers back to it.
 @MainLoop final class Supervisor {
     let cluster: ClusterContext
-    let processes: Processes
+    let processes: ClusterProcessManager
     let telemetry: Telemetry
     let faults: FaultController
     let timeline: Timeline
@@ -24,12 +24,12 @@ import Timeline
     private(set) lazy var services = AWSServiceRouter.make(self.faults)
     private(set) var server: HTTPServer?
     let parseFault: UpCommand.FaultParser
-    private let remote: RemoteAPI?
+    private let remote: RemoteAPISettings?
 
-    init(_ cluster: ClusterContext, remote: RemoteAPI?, parseFault: @escaping UpCommand.FaultParser)
+    init(_ cluster: ClusterContext, remote: RemoteAPISettings?, parseFault: @escaping UpCommand.FaultParser)
     {
         (self.cluster, self.remote, self.parseFault) = (cluster, remote, parseFault)
-        self.processes = Processes(cluster)
+        self.processes = ClusterProcessManager(cluster)
         self.telemetry = Telemetry(self.processes)
         self.faults = FaultController(self.telemetry)
         self.timeline = Timeline(self.faults)
@@ -48,87 +48,87 @@ import Timeline
                 try cluster.loop.dieWithParent { self.requestStop() }
             }
         } catch {
-            Console().error(error.description)
+            Console().printError(error.description)
             return ExitCode.failed
         }
         do throws(ClusterError) {
             try await self.start()
         } catch {
             let wasInterrupted = cluster.isStopping
-            cluster.run.fail(error)
+            cluster.runState.stopWithError(error)
             await self.stop(phase: wasInterrupted ? .stopped : .failed)
             return ExitCode.failed
         }
-        await cluster.run.stopping.wait()
+        await cluster.runState.stopping.wait()
         cluster.logLine("stopping \(cluster.options.cluster) …")
-        if cluster.run.failure == nil { await HistoryFinalizer(telemetry: self.telemetry).endHistory() }
+        if cluster.runState.failure == nil { await HistoryFinalizer(telemetry: self.telemetry).endHistory() }
         await self.stop(phase: .stopped)
         cluster.logLine("stopped")
-        return cluster.run.failure == nil ? ExitCode.success : ExitCode.failed
+        return cluster.runState.failure == nil ? ExitCode.success : ExitCode.failed
     }
 
     /// Begins to stop; a second request kills the nodes at once.
     private func requestStop() {
-        guard self.cluster.isStopping else { return self.cluster.run.stopping.open() }
-        for node in self.processes.nodes { node.signal(SIGKILL) }
+        guard self.cluster.isStopping else { return self.cluster.runState.stopping.open() }
+        for node in self.processes.nodes { node.sendSignal(SIGKILL) }
     }
 
     private func start() async throws(ClusterError) {
         let (cluster, processes) = (self.cluster, self.processes)
-        let startup = Startup(faults: self.faults)
+        let startup = ClusterStartup(faults: self.faults)
         try await startup.checkPorts()
-        try self.listen(startup)
-        try await processes.attachment?.contactAgents()
+        try self.openControlPort(startup)
+        try await processes.attacher?.contactAgents()
         try cluster.store.prepareDirectory()
         self.telemetry.clockSkews.load()
-        try cluster.options.recording?.prepare()
-        try processes.writeState()
+        try cluster.options.recording?.createFiles()
+        try processes.writeStateFile()
         try processes.gateway.start()
-        let arrival = cluster.options.admission.startsFresh ? nil : SnapshotStartup(in: cluster.directory)
+        let snapshot = cluster.options.startupPlan.startsFresh ? nil : SnapshotStartup(in: cluster.directory)
         for node in processes.members where processes.hosts == nil {
-            try processes.startProcess(node, isTogether: arrival != nil)
+            try processes.startProcess(node, isTogether: snapshot != nil)
         }
-        processes.saveState()
+        processes.saveStateOrWarn()
         processes.runDeclaredDaxClusters()
         // The KMS host must exist before agents can deliver their keys.
         let services = self.services
         try await startup.waitUntilReady()
-        try await services.dax.resume()
+        try await services.dax.restartSavedClusters()
         try await processes.dax.waitUntilServing(processes.dax.clusters)
-        if let arrival {
-            try await startup.finishSnapshotLoad(arrival)
+        if let snapshot {
+            try await startup.finishSnapshotLoad(snapshot)
         } else {
             await self.faults.settings.sendAll(toNodes: Set(processes.nodes.indices))
         }
         startup.markRegionsBootstrapped()
         await processes.routes.enableHealthChecks()
-        if arrival?.isReset != true {
-            await StartupBanner(faults: self.faults, remote: self.remote).announce()
+        if snapshot?.isReset != true {
+            await StartupBanner(faults: self.faults, remote: self.remote).printBanner()
         }
-        await self.changes.resume()
-        cluster.run.phase = .ready
+        await self.changes.resumeAfterRestart()
+        cluster.runState.phase = .ready
         // `atoll up --detach` waits for this write.
-        try processes.writeState()
-        if arrival?.isReset != true, let text = cluster.options.start.localBanner {
+        try processes.writeStateFile()
+        if snapshot?.isReset != true, let text = cluster.options.start.localBanner {
             cluster.logLine(String(text.dropLast()))
         }
         SnapshotStartup.cleanUp(in: cluster.directory)
-        self.timeline.sampler.add(
+        self.timeline.sampler.addEvent(
             .note,
-            DisplayFormat.count(cluster.regionNames.count, "region") + " ready"
+            DisplayFormat.pluralize(cluster.regionNames.count, "region") + " ready"
         )
         self.timeline.sampler.run { cluster.isStopping }
-        services.run { cluster.isStopping }
+        services.startTicking { cluster.isStopping }
         self.telemetry.start()
-        cluster.loop.timer(afterNanoseconds: 1_000_000_000, everyNanoseconds: 1_000_000_000) {
+        cluster.loop.startTimer(afterNanoseconds: 1_000_000_000, everyNanoseconds: 1_000_000_000) {
             if !cluster.isStopping { processes.reconcile() }
         }
     }
 
     /// Opens the control port; of two simultaneous starts, one fails here before it touches data.
-    private func listen(_ startup: Startup) throws(ClusterError) {
+    private func openControlPort(_ startup: ClusterStartup) throws(ClusterError) {
         let (loop, port) = (self.cluster.loop, self.cluster.ports.control)
-        loop.acceptsOwnUserOnly = self.cluster.store.locks.isClosedInside && SocketOwner.isSupported
+        loop.acceptsOwnUserOnly = self.cluster.store.securitySetup.isClosedInside && SocketOwner.isSupported
         let router = self.makeRouter()
         do throws(LoopError) {
             self.server = try HTTPServer(loop, port: port, remote: self.remote?.access) {
@@ -141,9 +141,9 @@ import Timeline
                     hint: "\"ip -brief address\" lists them; 0.0.0.0 stands for all."
                 )
             }
-            throw ClusterError(error.description, hint: startup.portHint([port]))
+            throw ClusterError(error.description, hint: startup.portConflictHint([port]))
         }
-        self.cluster.run.holdsControlPort = true
+        self.cluster.runState.holdsControlPort = true
     }
 
     /// Stops every process, and returns when all have exited.
@@ -151,9 +151,9 @@ import Timeline
         await self.processes.dax.stop()
         if self.cluster.phase == .ready { await self.services.backups.stop() }
         await self.processes.stopNodesAndGateway()
-        self.timeline.sampler.add(.end, "the cluster was stopped")
+        self.timeline.sampler.addEvent(.end, "the cluster was stopped")
         self.server?.close()
-        self.cluster.run.phase = phase
-        self.processes.saveState()
+        self.cluster.runState.phase = phase
+        self.processes.saveStateOrWarn()
     }
 }

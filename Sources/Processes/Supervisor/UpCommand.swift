@@ -22,39 +22,39 @@ public struct UpCommand {
         (self.command, self.console, self.parseFault) = (command, console, parseFault)
     }
 
-    public func run(_ reader: DataReader) throws(ClusterError) -> Int32 {
+    public func run(_ reader: OfflineNodeReader) throws(ClusterError) -> Int32 {
         let file = try self.loadTopology()
         try self.checkCanRun(file)
-        let time = try self.timeScale()
-        let topology = try self.applyingRouting(to: self.applyingReplicationDelay(to: file)).scaled(by: time)
-            .immediate(if: self.command.has("--immediate"))
-        let (offset, traces) = (try self.portOffset(), try self.traces())
-        _ = try ClusterPorts.checked(topology, offset: offset)
-        let name = self.command.value("--cluster") ?? topology.name
-        try ClusterDirectory.check(clusterName: name)
+        let time = try self.parseTimeScale()
+        let topology = try self.applyingRouting(to: self.applyingReplicationDelay(to: file)).withTimeScale(time)
+            .enablingImmediateMode(if: self.command.hasOption("--immediate"))
+        let (offset, traces) = (try self.parsePortOffset(), try self.parseTraceSettings())
+        _ = try ClusterPorts.makeValidated(topology, offset: offset)
+        let name = self.command.optionValue("--cluster") ?? topology.name
+        try ClusterDirectory.validate(clusterName: name)
         let directory = ClusterDirectory(cluster: name)
         let start = StartCommand(self.command)
-        let beside = { start.asSecondCluster(name, topology, offset: offset) }
-        let lock = try DirectoryLock.acquire(directory, beside: beside)
+        let beside = { start.lineForSecondCluster(name, topology: topology, offset: offset) }
+        let lock = try DirectoryLock.acquire(directory, secondClusterCommand: beside)
         defer { lock.release() }
-        try self.checkNothingRuns(in: directory, start, beside: beside)
-        self.warnOfLosses(in: directory, topology, start)
+        try self.checkNotAlreadyRunning(in: directory, start: start, beside: beside)
+        self.warnOfLostWrites(in: directory, topology: topology, start: start)
         do throws(FileError) {
-            try SnapshotInstaller(in: directory).finish()
+            try SnapshotInstaller(in: directory).finishPendingInstall()
         } catch {
             throw ClusterError(error)
         }
         // These checks must run before --fresh deletes anything.
-        let recording = Recording(for: self.command)
+        let recording = HistoryRecordingFiles(for: self.command)
         try recording?.checkIsEmpty()
-        let remote = try RemoteAPI(self.command, topology, in: directory)
+        let remote = try RemoteAPISettings(self.command, topology, in: directory)
         if !start.isFresh, !topology.hasHosts { try reader.migrate(directory, file) }
         let admission = try StartupPlan(
             topology,
             cluster: name,
             in: directory,
-            isFresh: self.command.has("--fresh"),
-            renewed: self.command.values("--fresh-region"),
+            isFresh: self.command.hasOption("--fresh"),
+            renewed: self.command.optionValues("--fresh-region"),
             reader
         )
         if recording != nil,
@@ -64,41 +64,41 @@ public struct UpCommand {
                 "\(region.name) cannot leave while a history is recorded: a history has a fixed "
                     + "set of regions",
                 hint: "Start once without recording: "
-                    + start.line(without: ["--record", "--history"])
+                    + start.commandLine(without: ["--record", "--history"])
             )
         }
         var options = SupervisorOptions(
             cluster: name,
-            admission: admission,
+            startupPlan: admission,
             lock: lock,
             start: start,
             portOffset: offset
         )
-        (options.recording, options.time, options.traces) = (recording, time, traces)
-        options.address = try self.address()
-        options.diesWithParent = self.command.has("--die-with-parent")
-        options.replication = self.command.has("--replication") ? topology.replication : nil
-        options.routing = self.command.value("--global-endpoint")
-        options.isImmediate = self.command.has("--immediate")
+        (options.recording, options.timeScale, options.traces) = (recording, time, traces)
+        options.address = try self.parseListenAddress()
+        options.diesWithParent = self.command.hasOption("--die-with-parent")
+        options.replication = self.command.hasOption("--replication") ? topology.replication : nil
+        options.routing = self.command.optionValue("--global-endpoint")
+        options.isImmediate = self.command.hasOption("--immediate")
         options.localArguments = self.localArguments
-        let ports = try ClusterPorts.checked(
+        let ports = try ClusterPorts.makeValidated(
             topology.applying(admission.membership),
             offset: offset
         )
-        if self.command.has("--detach") { return try DetachedLauncher.run(options, self.console) }
-        return try self.supervise(topology, ports, options, remote)
+        if self.command.hasOption("--detach") { return try DetachedLauncher.launch(options: options, console: self.console) }
+        return try self.runSupervisor(topology: topology, ports: ports, options: options, remote: remote)
     }
 
     private var localArguments: [String] {
         ["--local", "--like", "--extra-port"]
-            .flatMap { name in self.command.value(name).map { [name, $0] } ?? [] }
-            + ["--separate-databases", "--delay-indexes"].filter(self.command.has)
+            .flatMap { name in self.command.optionValue(name).map { [name, $0] } ?? [] }
+            + ["--separate-databases", "--delay-indexes"].filter(self.command.hasOption)
     }
 
     private func loadTopology() throws(ClusterError) -> Topology {
         do throws(TopologyError) {
             return try Topology.load(
-                nameOrPath: self.command.positional(0) ?? StartCommand.defaultTopology
+                nameOrPath: self.command.positional(at: 0) ?? StartCommand.defaultTopology
             )
         } catch {
             throw ClusterError(
@@ -112,8 +112,8 @@ public struct UpCommand {
 
     /// Rejects setups that would otherwise fail later with an obscure error.
     private func checkCanRun(_ topology: Topology) throws(ClusterError) {
-        try AttachedLimits.check(self.command, topology)
-        if self.command.has("--like") { try topology.checkAllowsEmulation() }
+        try MultiHostRestrictions.validateOptions(self.command, topology: topology)
+        if self.command.hasOption("--like") { try topology.checkAllowsEmulation() }
         guard Files.size(topology.path) > 0 else {
             throw ClusterError(
                 "\(topology.path) is not a regular file, and the topology must be read more than "
@@ -134,9 +134,9 @@ public struct UpCommand {
         }
     }
 
-    private func checkNothingRuns(
+    private func checkNotAlreadyRunning(
         in directory: ClusterDirectory,
-        _ start: StartCommand,
+        start: StartCommand,
         beside: () -> String
     ) throws(ClusterError) {
         guard let state = ClusterState.read(from: directory) else { return }
@@ -154,29 +154,29 @@ public struct UpCommand {
     }
 
     /// Warns of writes lost in a machine crash, which nodes cannot detect from their disks.
-    private func warnOfLosses(
+    private func warnOfLostWrites(
         in directory: ClusterDirectory,
-        _ topology: Topology,
-        _ start: StartCommand
+        topology: Topology,
+        start: StartCommand
     ) {
         guard topology.durability == .process, !start.isFresh, !topology.hasHosts,
             ClusterState.read(from: directory)?.wasInterruptedByReboot == true
         else { return }
-        self.console.error(
+        self.console.printError(
             "this cluster was not stopped before the machine went down: writes from the last few "
                 + "seconds may be lost",
             hint: "\"durability: disk\" in \(topology.path) prevents this but slows writes."
         )
     }
 
-    private func supervise(
-        _ topology: Topology,
-        _ ports: ClusterPorts,
-        _ options: SupervisorOptions,
-        _ remote: RemoteAPI?
+    private func runSupervisor(
+        topology: Topology,
+        ports: ClusterPorts,
+        options: SupervisorOptions,
+        remote: RemoteAPISettings?
     ) throws(ClusterError) -> Int32 {
         let (style, parseFault) = (self.console.style, self.parseFault)
-        defer { if self.command.has("--local") { TemporaryRoot.remove(ClusterDirectory.root) } }
+        defer { if self.command.hasOption("--local") { TemporaryDataDirectory.remove(ClusterDirectory.root) } }
         let directory = ClusterDirectory(cluster: options.cluster)
         try? Files.remove(directory.toleratedFile)
         defer { Files.write(Array(directory.toleratedSummary.utf8), to: STDERR_FILENO) }
@@ -187,9 +187,9 @@ public struct UpCommand {
     }
 
     private func applyingReplicationDelay(to topology: Topology) throws(ClusterError) -> Topology {
-        guard let text = self.command.value("--replication") else { return topology }
+        guard let text = self.command.optionValue("--replication") else { return topology }
         do throws(QuantityError) {
-            return topology.replicating(after: try ReplicationDelay(text: text))
+            return topology.withReplicationDelay(try ReplicationDelay(text: text))
         } catch {
             throw ClusterError(
                 "--replication \(text) is not a valid delay",
@@ -200,9 +200,9 @@ public struct UpCommand {
     }
 
     private func applyingRouting(to topology: Topology) throws(ClusterError) -> Topology {
-        guard let text = self.command.value("--global-endpoint") else { return topology }
+        guard let text = self.command.optionValue("--global-endpoint") else { return topology }
         do throws(TopologyError) {
-            return try topology.routing(by: text)
+            return try topology.overridingRouting(with: text)
         } catch {
             throw ClusterError(
                 error.diagnostics.map(\.message).joined(separator: "\n  "),
@@ -211,24 +211,24 @@ public struct UpCommand {
         }
     }
 
-    private func traces() throws(ClusterError) -> TraceSettings? {
+    private func parseTraceSettings() throws(ClusterError) -> TraceSettings? {
         do throws(UsageError) {
-            return try self.command.traces()
+            return try self.command.parseTraceSettings()
         } catch {
             throw ClusterError(error.message, hint: error.hint)
         }
     }
 
-    private func timeScale() throws(ClusterError) -> TimeScale? {
+    private func parseTimeScale() throws(ClusterError) -> TimeScale? {
         do throws(UsageError) {
-            return try self.command.timeScale()
+            return try self.command.parseTimeScale()
         } catch {
             throw ClusterError(error.message, hint: error.hint)
         }
     }
 
-    private func portOffset() throws(ClusterError) -> Int {
-        guard let text = self.command.value("--port-offset") else { return 0 }
+    private func parsePortOffset() throws(ClusterError) -> Int {
+        guard let text = self.command.optionValue("--port-offset") else { return 0 }
         guard let offset = Int(text), (-65_535...65_535).contains(offset) else {
             throw ClusterError(
                 "--port-offset \(text) is not a number from -65535 to 65535",
@@ -239,8 +239,8 @@ public struct UpCommand {
     }
 
     /// Parses `--listen`, the address on which clients can connect.
-    private func address() throws(ClusterError) -> ListenAddress {
-        guard let text = self.command.value("--listen") else { return .loopback }
+    private func parseListenAddress() throws(ClusterError) -> ListenAddress {
+        guard let text = self.command.optionValue("--listen") else { return .loopback }
         guard let address = ListenAddress(text) else {
             throw ClusterError(
                 "--listen \(text) is not an IPv4 address",

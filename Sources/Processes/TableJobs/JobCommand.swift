@@ -16,7 +16,7 @@ public enum JobCommand {
 
     public static func run(_ command: ParsedCommand) -> Int32 {
         let limit = InputLimit("a job", mebibytes: 64)
-        let spec = try? TextFile(command.positionals[0], limit: limit).json()
+        let spec = try? TextFile(command.positionals[0], limit: limit).parseJSON()
         let context = JobContext(spec ?? .null)
         // Lower the priority, so that client requests get the CPU first.
         _ = nice(10)
@@ -35,14 +35,14 @@ public enum JobCommand {
     }
 
     private static func run(_ context: JobContext) throws(JobFailure) -> JSONValue {
-        switch try context.spec.required("kind", \.string) {
-        case "copy": try CopyJob.run(context)
+        switch try context.spec.requiredField("kind", as: \.string) {
+        case "copy": try TableCopyJob.run(context)
         case "tend": try ArchiveMaintenanceJob.run(context)
         case "restore": try RestoreJob.run(context)
-        case "verify": try RestoreJob.verify(context)
+        case "verify": try RestoreJob.verifyBackup(context)
         case "export": try ExportJob.run(context)
         case "import": try ImportJob.run(context)
-        case "bulk": try BulkJob.run(context)
+        case "bulk": try BulkPutJob.run(context)
         case let kind: throw JobFailure("BadOrder", "there is no job '\(kind)'")
         }
     }

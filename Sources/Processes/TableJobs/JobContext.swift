@@ -75,7 +75,7 @@ final class JobContext {
 
     // MARK: Nodes
 
-    func ports(of region: String) -> [UInt16] {
+    func nodePorts(of region: String) -> [UInt16] {
         (self.spec["nodes"]?[region]?.array ?? []).compactMap {
             $0.int.flatMap(UInt16.init(exactly:))
         }
@@ -84,23 +84,23 @@ final class JobContext {
     /// Sends a request to a node of the region, and tries the others while nodes fail or throttle.
     ///
     /// Throws a rejection under its exception's name, or `Unavailable` on a timeout.
-    func send(
+    func sendRequest(
         _ operation: String,
         _ body: JSONValue,
         in region: String
     ) throws(JobFailure) -> JSONValue {
-        try self.send(operation, bytes: body.serialized(), in: region)
+        try self.sendRequest(operation, bytes: body.serialized(), in: region)
     }
 
-    func send(_ operation: String, bytes: [UInt8], in region: String) throws(JobFailure) -> JSONValue
+    func sendRequest(_ operation: String, bytes: [UInt8], in region: String) throws(JobFailure) -> JSONValue
     {
         var builder = HTTPRequestBuilder.dynamoDB(operation, host: "127.0.0.1")
         builder.setHeader("x-atoll-control", "1")
-        let (request, ports) = (builder.bytes(body: bytes), self.ports(of: region))
+        let (request, ports) = (builder.serialize(body: bytes), self.nodePorts(of: region))
         guard !ports.isEmpty else { throw JobFailure("NoRegion", "there is no region \(region)") }
         let response = try self.retry { () throws(JobFailure) -> JSONValue? in
             let index = self.preferredNodes[region, default: 0]
-            let response = self.exchange(request, ports[index % ports.count])
+            let response = self.sendHTTPRequest(request, port: ports[index % ports.count])
             let code = response?.json.errorName
             guard let response, response.status < 500, code != "ThrottlingException" else {
                 self.preferredNodes[region] = index + 1
@@ -117,16 +117,16 @@ final class JobContext {
     }
 
     /// Calls a route on each node of a region, and returns the successful responses.
-    func callAll<Request, Response>(
+    func callAllNodes<Request, Response>(
         _ route: Route<Request, Response>,
-        _ request: Request,
+        request: Request,
         in region: String
     ) -> [(port: UInt16, response: Response)] {
-        self.ports(of: region).compactMap { port in
+        self.nodePorts(of: region).compactMap { port in
             // Skip recently silent nodes: a frozen one would cost every round a full timeout.
             guard self.silentUntil[port] ?? .zero <= self.now else { return nil }
             let start = self.now
-            let response = self.call(route, request, port, milliseconds: 1_000)
+            let response = self.callNode(route, request: request, port: port, milliseconds: 1_000)
             if response == nil, self.now.since(start) > .milliseconds(900) {
                 self.silentUntil[port] = self.now + .seconds(3)
             }
@@ -135,28 +135,28 @@ final class JobContext {
     }
 
     /// Calls a route on one node; nil if there is no response that fits the route's type.
-    func call<Request, Response>(
+    func callNode<Request, Response>(
         _ route: Route<Request, Response>,
-        _ request: Request,
-        _ port: UInt16,
+        request: Request,
+        port: UInt16,
         milliseconds: Int
     ) -> Result<Response, APIError>? {
-        let (target, body) = route.encode(request)
-        let bytes = HTTPRequestBuilder.control(route.method.name, target, host: "127.0.0.1")
-            .bytes(body: body?.serialized() ?? [])
-        guard let (status, json) = self.exchange(bytes, port, milliseconds) else { return nil }
+        let (target, body) = route.encodeRequest(request)
+        let bytes = HTTPRequestBuilder.controlRequest(route.method.name, target, host: "127.0.0.1")
+            .serialize(body: body?.serialized() ?? [])
+        guard let (status, json) = self.sendHTTPRequest(bytes, port: port, milliseconds: milliseconds) else { return nil }
         guard status != 200 else { return try? .success(json.decoded()) }
         return .failure(APIError(status: status, body: json, from: "a node"))
     }
 
-    private func exchange(
+    private func sendHTTPRequest(
         _ request: [UInt8],
-        _ port: UInt16,
-        _ milliseconds: Int = JobContext.responseTimeoutMilliseconds
+        port: UInt16,
+        milliseconds: Int = JobContext.responseTimeoutMilliseconds
     ) -> (status: Int, json: JSONValue)? {
         let kept = self.connections.removeValue(forKey: port)
         guard let connection = kept ?? (try? BlockingConnection(port: port)),
-            let response = try? connection.exchange(request, timeoutMilliseconds: milliseconds)
+            let response = try? connection.sendAndReceive(request, timeoutMilliseconds: milliseconds)
         else { return nil }
         self.connections[port] = connection
         return response
@@ -165,7 +165,7 @@ final class JobContext {
 
 extension JSONValue {
     /// Returns a required field of a job specification.
-    func required<Value>(_ name: String, _ kind: KeyPath<JSONValue, Value?>) throws(JobFailure)
+    func requiredField<Value>(_ name: String, as kind: KeyPath<JSONValue, Value?>) throws(JobFailure)
         -> Value
     {
         guard let value = self[name]?[keyPath: kind] else {

@@ -21,23 +21,23 @@ struct JobFailure: Error, Equatable, Sendable {
     init(_ error: ArchiveError) {
         switch error {
         case .tooEarly(let earliest):
-            self.init("TooEarly", "the oldest base copy is from \(TimestampFormat.label(earliest))Z")
+            self.init("TooEarly", "the oldest base copy is from \(TimestampFormat.formatStreamLabel(earliest))Z")
         case .unreached(let latest):
             let end =
-                latest.map { "ends at \(TimestampFormat.label($0))Z" } ?? "has no complete base copy"
+                latest.map { "ends at \(TimestampFormat.formatStreamLabel($0))Z" } ?? "has no complete base copy"
             self.init("Unreached", "the archive \(end)", isTransient: true)
         case .corrupt(let text): self.init("Damaged", "the backup store is damaged: \(text)")
         case .io(let text): self.init("FileError", text)
         }
     }
 
-    static func catching<Value>(_ work: () throws(ArchiveError) -> Value) throws(JobFailure)
+    static func mapArchiveErrors<Value>(_ work: () throws(ArchiveError) -> Value) throws(JobFailure)
         -> Value
     {
         do { return try work() } catch { throw JobFailure(error) }
     }
 
-    static func catchingFiles(_ work: () throws(FileError) -> Void) throws(JobFailure) {
+    static func mapFileErrors(_ work: () throws(FileError) -> Void) throws(JobFailure) {
         do { try work() } catch { throw JobFailure(error) }
     }
 }

@@ -8,8 +8,8 @@ import Topology
 
 /// Polls the processes of a cluster, and owns what is measured: lag, conflicts, replicas and usage.
 @MainLoop public final class Telemetry {
-    public let processes: Processes
-    public let changes: ReplicationMonitor
+    public let processes: ClusterProcessManager
+    public let replication: ReplicationMonitor
     public let clockSkews: ClockSkewStore
     public let conflicts: ConflictCollector
     public let replicas: ReplicaHealthMonitor
@@ -19,22 +19,22 @@ import Topology
     /// Receives the cache events that are too frequent for the log.
     public var onCacheEvent: (TimelineEvent.Kind, String) -> Void = { _, _ in }
 
-    public init(_ processes: Processes) {
+    public init(_ processes: ClusterProcessManager) {
         let (cluster, loop) = (processes.cluster, processes.cluster.loop)
         self.processes = processes
-        self.changes = ReplicationMonitor(processes.nodes, cluster.http, on: loop)
-        self.changes.onRepartition = { cluster.logEvent($0, .table) }
+        self.replication = ReplicationMonitor(processes.nodes, cluster.http, on: loop)
+        self.replication.onRepartition = { cluster.logEvent($0, .table) }
         self.clockSkews = ClockSkewStore(
             regions: processes.members.map(\.region),
             path: cluster.directory.clockSkewFile
         )
         self.conflicts = ConflictCollector(
-            ConflictLedgerSource(self.changes, cluster.http),
+            ConflictLedgerSource(self.replication, cluster.http),
             self.clockSkews,
             path: cluster.directory.conflictNumbers
         )
         self.replicas = ReplicaHealthMonitor(processes.nodes, on: loop) {
-            await processes.poll(NodeAPI.copies, $0, timeoutMilliseconds: 1_000)
+            await processes.pollNodes(NodeAPI.copies, request: $0, timeoutMilliseconds: 1_000)
         }
         self.usage = UsageCollector(cluster.http, on: loop, gatewayPort: cluster.ports.gateway) {
             processes.nodes
@@ -50,7 +50,7 @@ import Topology
         -> SupervisorAPI.Conflicts
     {
         let limit = max(1, min(request.limit ?? 50, 100_000))
-        var report = await self.conflicts.latest(max: limit, table: request.table)
+        var report = await self.conflicts.latestConflicts(max: limit, table: request.table)
         report.recording = self.cluster.options.recording?.clients
         return report
     }
@@ -64,7 +64,7 @@ import Topology
 
     /// Polls the current members from now on.
     public func applyTopology() {
-        self.changes.nodes = self.processes.nodes
+        self.replication.nodes = self.processes.nodes
         self.replicas.nodes = self.processes.nodes
         self.clockSkews.updateNodes(regions: self.processes.members.map(\.region))
     }
@@ -78,7 +78,7 @@ import Topology
     private func makeCacheMonitor() -> DaxCacheMonitor {
         let processes = self.processes
         return DaxCacheMonitor(on: self.cluster.loop) {
-            await processes.dax.status()
+            await processes.dax.fetchClusterStatuses()
         } nodePorts: { region in
             processes.nodes.filter { $0.region == region && $0.shouldRespond }.map(\.port)
         } logEvent: { [unowned self] kind, text in

@@ -7,7 +7,7 @@ import Telemetry
 
 /// Turns new write conflicts between regions into timeline events.
 @MainLoop final class ConflictEventMonitor {
-    private let archive: ConflictCollector
+    private let collector: ConflictCollector
     /// The timeline's region names.
     var regions: [String]
     private let loop: EventLoop
@@ -25,8 +25,8 @@ import Telemetry
     /// Limits reading to about a twentieth of the time, because it loads the nodes too.
     private static let share: UInt64 = 20
 
-    init(_ archive: ConflictCollector, _ timeline: ClusterTimeline, on loop: EventLoop) {
-        self.archive = archive
+    init(_ collector: ConflictCollector, _ timeline: ClusterTimeline, on loop: EventLoop) {
+        self.collector = collector
         self.regions = timeline.regions.map(\.name)
         self.loop = loop
     }
@@ -35,20 +35,20 @@ import Telemetry
     ///
     /// Each event comes with its age in microseconds. The total is nil before the first reading.
     func takeEvents() -> (events: [(event: TimelineEvent, ago: UInt64)], total: UInt64?) {
-        let now = TimeText.now
+        let now = LocalTimeFormat.now
         let events = self.pending.map { ($0.event, (now - min(now, $0.decidedAt)) / 1_000) }
         self.pending = []
         return (events, self.counted.map { _ in UInt64(self.lastReported) })
     }
 
     /// Starts reading the ledgers if the nodes' count of their entries has changed.
-    func readIfChanged(count counted: UInt64) {
+    func fetchConflictsIfChanged(count counted: UInt64) {
         let begun = self.loop.now
         guard counted != self.counted, !self.isReading, begun >= self.nextReadAt else { return }
         self.isReading = true
-        MainLoop.start {
-            let conflicts = await self.archive.latest(max: Self.eventsPerReadMax).conflicts
-            let highest = self.archive.highestNumber
+        MainLoop.startTask {
+            let conflicts = await self.collector.latestConflicts(max: Self.eventsPerReadMax).conflicts
+            let highest = self.collector.highestNumber
             self.queueEvents(conflicts, upTo: highest)
             // If the ledgers became unreadable meanwhile, the next poll tries again.
             if self.lastReported >= highest || counted == 0 { self.counted = counted }
@@ -65,16 +65,16 @@ import Telemetry
         // Conflicts from a ledger that was read late can all be older than the latest ones.
         if new.isEmpty { new = [newest] }
         for (index, conflict) in new.enumerated() {
-            var event = self.event(conflict)
+            var event = self.makeEvent(for: conflict)
             if index == 0 { event.count += UInt64(max(0, highest - self.lastReported - new.count)) }
             self.pending.append((event, conflict.decidedAtNs))
         }
         self.lastReported = highest
     }
 
-    private func event(_ conflict: SupervisorAPI.Conflict) -> TimelineEvent {
+    private func makeEvent(for conflict: SupervisorAPI.Conflict) -> TimelineEvent {
         let (winner, loser) = (conflict.winner.region, conflict.loser.region)
-        let (table, key) = (conflict.table, KeyText.key(conflict.key))
+        let (table, key) = (conflict.table, AttributeFormatter.formatKey(conflict.key))
         var event = TimelineEvent(
             at: 0,
             .conflict,
@@ -85,8 +85,8 @@ import Telemetry
             "id": .string(conflict.id), "table": .string(table), "key": .string(key),
             "winner": self.regions.firstIndex(of: winner).map { .integer($0) } ?? .null,
             "loser": self.regions.firstIndex(of: loser).map { .integer($0) } ?? .null,
-            "won": Self.text(conflict.winner, difference?.won),
-            "lost": Self.text(conflict.loser, difference?.lost),
+            "won": Self.describeWrite(conflict.winner, value: difference?.won),
+            "lost": Self.describeWrite(conflict.loser, value: difference?.lost),
             "marginUs": .integer(conflict.marginNs / 1_000),
             "relation": .string(conflict.relation),
         ]
@@ -94,9 +94,9 @@ import Telemetry
     }
 
     /// Briefly describes one side's write.
-    private static func text(_ side: NodeAPI.Conflict.Write, _ value: JSONValue?) -> JSONValue {
+    private static func describeWrite(_ side: NodeAPI.Conflict.Write, value: JSONValue?) -> JSONValue {
         switch side.kind {
-        case "put": value.map { $0 == .null ? "nothing" : .string(KeyText.value($0)) } ?? .null
+        case "put": value.map { $0 == .null ? "nothing" : .string(AttributeFormatter.formatValue($0)) } ?? .null
         case "delete": "a deletion"
         default: "a large item"
         }

@@ -25,11 +25,11 @@ import JSON
         self.viewers.append(Viewer(stream: stream, interval: interval))
     }
 
-    func send(_ event: String, _ data: [UInt8]) {
-        self.viewers.removeAll { !$0.stream.send(event, data) }
+    func broadcast(event: String, data: [UInt8]) {
+        self.viewers.removeAll { !$0.stream.send(event: event, data: data) }
     }
 
-    func send(_ event: String, _ data: JSONValue) {
-        if !self.isEmpty { self.send(event, data.serialized()) }
+    func broadcast(event: String, data: JSONValue) {
+        if !self.isEmpty { self.broadcast(event: event, data: data.serialized()) }
     }
 }

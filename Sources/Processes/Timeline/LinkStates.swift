@@ -24,7 +24,7 @@ extension FaultPlan {
                 }
             }
             if cut == count { return .cut }
-            if self.pausedTargets(of: members.regions[from]).contains(members.regions[to]) {
+            if self.pausedDestinations(of: members.regions[from]).contains(members.regions[to]) {
                 return .paused
             }
             let partlyPaused =

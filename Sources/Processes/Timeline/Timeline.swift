@@ -23,15 +23,15 @@ import Topology
     public init(_ faults: FaultController) {
         self.faults = faults
         faults.observer = { [unowned self] in self.publishFault($0, of: $1) }
-        self.telemetry.onCacheEvent = { [unowned self] in self.sampler.add($0, $1) }
+        self.telemetry.onCacheEvent = { [unowned self] in self.sampler.addEvent($0, $1) }
         self.cluster.log.observer = { [unowned self] event in
             let (time, text) = (self.sampler.timelineTime(event.at), TextStyle.plainText(event.text))
-            self.sampler.add(TimelineEvent(at: time, event.kind, text, fault: event.fault))
+            self.sampler.addEvent(TimelineEvent(at: time, event.kind, text, fault: event.fault))
         }
     }
 
     private var telemetry: Telemetry { self.faults.telemetry }
-    private var processes: Processes { self.faults.processes }
+    private var processes: ClusterProcessManager { self.faults.processes }
     private var cluster: ClusterContext { self.faults.cluster }
 
     private func makeSampler() -> TimelineSampler {
@@ -39,29 +39,29 @@ import Topology
         let ago = (now - min(now, self.cluster.startedAt)) / 1_000_000
         let members = TimelineMembers(self.cluster.topology)
         return TimelineSampler(
-            self.makeRecording(of: members, beganAt: TimeText.now / 1_000_000 - ago),
+            self.makeClusterTimeline(of: members, beganAt: LocalTimeFormat.now / 1_000_000 - ago),
             members,
-            self.telemetry.changes,
+            self.telemetry.replication,
             self.telemetry.conflicts,
-            self.makeSampleItem(),
+            self.makeDemoItem(),
             self.telemetry.caches,
             gatewayPort: self.cluster.ports.gateway,
             startedAt: self.cluster.startedAt,
             on: self.cluster.loop
         ) { [unowned self] in
             guard let policy = self.cluster.topology.routing?.policy else { return nil }
-            let status = await self.processes.routes.routing(withinMilliseconds: 1_000)
-            return RoutingSampleSource(policy: policy, status: status)
+            let status = await self.processes.routes.fetchRouting(withinMilliseconds: 1_000)
+            return RoutingStatusSample(policy: policy, status: status)
         } localState: { [unowned self] recording, members in
             TimelineSampleBuilder.LocalState(
-                states: members.nodes.map { self.processes.nodes[$0].state(report: nil) },
+                states: members.nodes.map { self.processes.nodes[$0].makeNodeState(report: nil) },
                 outages: members.regions.map { region in
-                    let endpoint = self.processes.plan.endpoint(of: region)
+                    let endpoint = self.processes.plan.endpointEffect(of: region)
                     return endpoint.outage
                         ?? (endpoint.latency > 0 ? DegradedEndpointText.respondsLate : nil)
                 },
                 links: self.processes.plan.linkStates(for: recording, members: members),
-                clocks: self.processes.hosts?.clocks(of: recording, self.processes.nodes)
+                clocks: self.processes.hosts?.sampleClockOffsets(for: recording, nodes: self.processes.nodes)
             )
         }
     }
@@ -70,12 +70,12 @@ import Topology
     public func updateMembers() {
         let (sampler, members) = (self.sampler, TimelineMembers(self.cluster.topology))
         guard members != sampler.members else { return }
-        let recording = self.makeRecording(of: members, beganAt: sampler.recording.beganAtMilliseconds)
-        sampler.replaceMembers(recording: recording, members: members, sampleItem: members.regions == sampler.members.regions ? nil : self.makeSampleItem())
+        let recording = self.makeClusterTimeline(of: members, beganAt: sampler.recording.beganAtMilliseconds)
+        sampler.replaceMembers(recording: recording, members: members, demoItem: members.regions == sampler.members.regions ? nil : self.makeDemoItem())
         for active in self.faults.scheduler.faults { self.publishFault(active.occurrence, of: active) }
     }
 
-    private func makeRecording(of members: TimelineMembers, beganAt: UInt64?) -> ClusterTimeline {
+    private func makeClusterTimeline(of members: TimelineMembers, beganAt: UInt64?) -> ClusterTimeline {
         ClusterTimeline(
             .cluster,
             title: self.cluster.options.cluster,
@@ -93,8 +93,8 @@ import Topology
         )
     }
 
-    private func makeSampleItem() -> SampleItem {
-        SampleItem(
+    private func makeDemoItem() -> DashboardDemoItem {
+        DashboardDemoItem(
             self.cluster.regionNames,
             TableClient(self.processes.state, on: self.cluster.loop),
             on: self.cluster.loop
@@ -111,12 +111,12 @@ import Topology
             occurrence.affected = self.processes.plan.affectedTargets(of: active.id, in: self.cluster.topology)
         }
         let isFirst = occurrence === active.first
-        var band = FaultBand(
+        var band = TimelineFault(
             id: occurrence.name,
             kind: active.fault.spec.kind.rawValue,
             title: active.fault.title,
             from: self.sampler.timelineTime(occurrence.startedAt),
-            state: isFirst && active.proof == nil ? .measuring : .inForce
+            state: isFirst && active.startMeasurements == nil ? .measuring : .inForce
         )
         if occurrence.recovered.isOpen {
             band.state = .healed
@@ -127,9 +127,9 @@ import Topology
             band.state = .healing
         }
         (band.nodes, band.regions) = self.sampler.members.indexes(of: occurrence.affected)
-        if isFirst { band.proof = (active.proof ?? []).map(JSONValue.init(encoding:)) }
+        if isFirst { band.proof = (active.startMeasurements ?? []).map(JSONValue.init(encoding:)) }
         if occurrence === active.occurrence {
-            band.healProof = active.healProof.map(JSONValue.init(encoding:))
+            band.healProof = active.healMeasurements.map(JSONValue.init(encoding:))
         }
         self.sampler.publishFault(band)
     }
@@ -139,23 +139,23 @@ import Topology
     /// Serves the dashboard's page, assets, recordings and live stream; nil for other requests.
     public func serveDashboard(_ request: ControlRequest, token: String) -> ServerResponse? {
         guard request.method == .get || request.method == .head else { return nil }
-        let seconds = request.value("last").flatMap { UInt64($0) } ?? Self.shownSeconds
-        let recording = { self.sampler.recording(lastSeconds: min(seconds, 86_400)) }
+        let seconds = request.queryValue("last").flatMap { UInt64($0) } ?? Self.shownSeconds
+        let recording = { self.sampler.encodeRecording(lastSeconds: min(seconds, 86_400)) }
         switch request.path {
         case "/":
-            let page = DashboardAssets.livePage(token: token)
+            let page = DashboardAssets.makeLivePage(token: token)
             return .file(page.html, .html, fields: page.headerLines)
         case "/v1/film": return .file(recording(), .json)
         case "/v1/film/live":
-            let interval = request.value("every").flatMap { UInt64($0) } ?? 1_000
+            let interval = request.queryValue("every").flatMap { UInt64($0) } ?? 1_000
             return .events { self.sampler.addViewer($0, interval: interval, recording: recording()) }
         case "/v1/moment":
-            let name = "\(self.cluster.options.cluster)-\(TimeText.fileName(TimeText.now)).html"
+            let name = "\(self.cluster.options.cluster)-\(LocalTimeFormat.fileNameTimestamp(LocalTimeFormat.now)).html"
             // The saved page opens at the time that the user was viewing.
-            let opening = request.value("at").flatMap { UInt64($0) }
+            let opening = request.queryValue("at").flatMap { UInt64($0) }
             let positioned = opening.map { Array("{\"opensAt\":\($0),".utf8) + recording().dropFirst() }
             return .file(
-                DashboardAssets.standalonePage(positioned ?? recording()),
+                DashboardAssets.makeStandalonePage(positioned ?? recording()),
                 .html,
                 fields: "\r\nContent-Disposition: attachment; filename=\"\(name)\""
             )
@@ -171,11 +171,11 @@ import Topology
 
     // MARK: Sample item
 
-    public func writeSample(_ request: SupervisorAPI.SampleWrite) async throws(APIError)
+    public func writeDemoItem(_ request: SupervisorAPI.SampleWrite) async throws(APIError)
         -> SupervisorAPI.SampleWritten
     {
         do throws(ClusterError) {
-            let took = try await self.sampler.sampleItem.write(request.value, in: request.region)
+            let took = try await self.sampler.demoItem.writeValue(request.value, in: request.region)
             return SupervisorAPI.SampleWritten { $0.tookUs = took / 1_000 }
         } catch {
             throw APIError(503, error.message, hint: error.hint)

@@ -24,10 +24,10 @@ public struct TimelineClock {
     }
 
     /// Records a suspension of the machine since the last call, if there was one.
-    public mutating func detectSleep(now: UInt64) { self.detectSleep(now: now, slept: Self.slept) }
+    public mutating func detectSystemSuspend(now: UInt64) { self.detectSystemSuspend(now: now, slept: Self.slept) }
 
     /// Records a suspension, given the total time suspended since boot.
-    public mutating func detectSleep(now: UInt64, slept: UInt64) {
+    public mutating func detectSystemSuspend(now: UInt64, slept: UInt64) {
         let total = slept - min(slept, self.sleptBefore)
         guard total >= (self.sleeps.last?.total ?? 0) + Self.sleepMin else { return }
         self.sleeps.append((now, total))
@@ -35,7 +35,7 @@ public struct TimelineClock {
     }
 
     /// Returns the microseconds since the timeline's start.
-    public func time(_ at: UInt64) -> UInt64 {
+    public func timelineTime(at: UInt64) -> UInt64 {
         let slept = self.sleeps.last { $0.at <= at }?.total ?? 0
         return (at - min(at, self.startedAt) + slept) / 1_000
     }

@@ -24,7 +24,7 @@ struct TimelineSampleBuilder {
         /// The link state of each region pair.
         var links: [TimelineSample.LinkState]
         /// The clock offsets, or nil on a single machine.
-        var clocks: TimelineSample.Clocks?
+        var clocks: TimelineSample.ClockOffsets?
     }
 
     private let regions: [String]
@@ -32,18 +32,18 @@ struct TimelineSampleBuilder {
     private let ids: [Int]
     private let nodeRegions: [Int]
     private let regionPairs: [(from: Int, to: Int)]
-    private var reads: [Rate]
-    private var writes: [Rate]
-    private var errors: [Rate]
+    private var reads: [RateMeter]
+    private var writes: [RateMeter]
+    private var errors: [RateMeter]
     /// The rates of replicated changes, by node and then by source region.
-    private var arrivals: [[Rate]]
+    private var arrivals: [[RateMeter]]
 
     init(_ timeline: ClusterTimeline, ids: [Int]) {
         self.ids = ids
         self.regions = timeline.regions.map(\.name)
         self.nodeRegions = timeline.nodes.map(\.region)
         self.regionPairs = timeline.links
-        let none = [Rate](repeating: Rate(), count: timeline.regions.count)
+        let none = [RateMeter](repeating: RateMeter(), count: timeline.regions.count)
         (self.reads, self.writes, self.errors) = (none, none, none)
         self.arrivals = timeline.nodes.map { _ in none }
     }
@@ -64,9 +64,9 @@ struct TimelineSampleBuilder {
         sample.regions = self.regions.indices.map { index in
             let reported = traffic.first { $0.region == self.regions[index] }
             var region = TimelineSample.Region()
-            region.reads = self.reads[index].update(reported?.reads, at: receivedAt)
-            region.writes = self.writes[index].update(reported?.writes, at: receivedAt)
-            region.errors = self.errors[index].update(reported?.errors, at: receivedAt)
+            region.reads = self.reads[index].recordReading(reported?.reads, at: receivedAt)
+            region.writes = self.writes[index].recordReading(reported?.writes, at: receivedAt)
+            region.errors = self.errors[index].recordReading(reported?.errors, at: receivedAt)
             region.waiting = reported.map { UInt64(clamping: $0.waiting) }
             region.outage = localState.outages[index]
             return region
@@ -81,19 +81,19 @@ struct TimelineSampleBuilder {
                 leads: report.map { UInt64(clamping: $0.leading) }
             )
         }
-        sample.links = self.linkMetrics(summary, reports, localState.links, now: now)
+        sample.links = self.makeLinkMetrics(summary: summary, reports: reports, states: localState.links, now: now)
         sample.clocks = localState.clocks
-        sample.setStrongTables(summary.strongTableStates.map { $0.metrics(self.regions) })
+        sample.setStrongTables(summary.strongTableStates.map { $0.timelineState(regions: self.regions) })
         return sample
     }
 
-    private mutating func linkMetrics(
-        _ summary: ClusterReplicationSummary,
-        _ reports: [NodeReplicationReport?],
-        _ links: [TimelineSample.LinkState],
+    private mutating func makeLinkMetrics(
+        summary: ClusterReplicationSummary,
+        reports: [NodeReplicationReport?],
+        states links: [TimelineSample.LinkState],
         now: UInt64
     ) -> [TimelineSample.RegionLink] {
-        var backlogs: [String: Backlog] = [:]
+        var backlogs: [String: ReplicationBacklog] = [:]
         for (route, backlog) in summary.backlogs(now: now) {
             let pair = route.source + ">" + route.destination
             backlogs[pair] = backlogs[pair].map { $0 + backlog } ?? backlog
@@ -104,8 +104,8 @@ struct TimelineSampleBuilder {
             let (from, to) = self.regionPairs[index]
             metrics[index].state = links[index]
             if let backlog = backlogs[self.regions[from] + ">" + self.regions[to]] {
-                metrics[index].behind = Self.boundedValue(backlog.changes)
-                metrics[index].oldest = Self.boundedValue(backlog.age)
+                metrics[index].behind = Self.encodeBoundedMetric(backlog.changes)
+                metrics[index].oldest = Self.encodeBoundedMetric(backlog.age)
             } else if summary.isResponding(self.regions[from]),
                 !voters.contains(where: {
                     $0.contains(self.regions[from]) && $0.contains(self.regions[to])
@@ -113,14 +113,14 @@ struct TimelineSampleBuilder {
             {
                 // Regions that share no table have no backlog.
                 (metrics[index].behind, metrics[index].oldest) = (0, 0)
-                metrics[index].markUnshared()
+                metrics[index].markNoSharedTable()
             }
             for node in self.nodeRegions.indices where self.nodeRegions[node] == to {
                 let reported = reports[node]?.report.arrivals.first { $0.source == self.regions[from] }
                 // A node that has received nothing from a region has a count of zero.
                 let count = reports[node].map { _ in reported?.count ?? 0 }
-                let receivedAt = reports[node]?.heardAt ?? now
-                if let rate = self.arrivals[node][from].update(count, at: receivedAt) {
+                let receivedAt = reports[node]?.receivedAt ?? now
+                if let rate = self.arrivals[node][from].recordReading(count, at: receivedAt) {
                     metrics[index].arrived = (metrics[index].arrived ?? 0) + rate
                 }
                 if let longest = reported?.longestUs {
@@ -132,7 +132,7 @@ struct TimelineSampleBuilder {
     }
 
     /// A number, or `≥12` where only a bound is known.
-    private static func boundedValue(_ measured: BoundedMetric) -> JSONValue {
+    private static func encodeBoundedMetric(_ measured: BoundedMetric) -> JSONValue {
         switch measured {
         case .exact(let value): .integer(value)
         case .atLeast(let value): .string("≥\(value)")

@@ -18,40 +18,40 @@ import Telemetry
     let viewers = DashboardViewers()
     private let loop: EventLoop
     private let http: HTTPClient
-    private let sleeper: Sleeper
+    private let sleeper: InterruptibleSleep
     private var gatewayResponses = ResponseCache(GatewayAPI.status)
     private let changes: ReplicationMonitor
     private let conflicts: ConflictEventMonitor
     private var triggers: TriggerTimelineMonitor
     private let caches: DaxCacheMonitor
-    private(set) var sampleItem: SampleItem
+    private(set) var demoItem: DashboardDemoItem
     private let gatewayPort: UInt16
     private let localState: (ClusterTimeline, TimelineMembers) -> TimelineSampleBuilder.LocalState
     /// Fetches the routing state, or returns nil without a global endpoint.
-    private let route: @MainLoop () async -> RoutingSampleSource?
+    private let route: @MainLoop () async -> RoutingStatusSample?
     private var clock: TimelineClock
     private var keptAt: UInt64 = 0
     /// The time of the last sample that viewers received, on the timeline.
     private var shownAt: UInt64 = 0
     /// Whether a fault or the membership has changed, so that viewers should get a sample at once.
     private var needsImmediateSample = false
-    private var experimentSlot = DashboardExperimentSlot()
+    private var experimentSlot = DisplayedExperiment()
 
     static let intervalMin: UInt64 = 250
     /// The longest interval that a viewer can request, which equals the default.
-    private static let intervalMax = ChangePollInterval.interval
+    private static let intervalMax = ReplicationPollInterval.interval
 
     init(
         _ recording: ClusterTimeline,
         _ members: TimelineMembers,
         _ changes: ReplicationMonitor,
         _ conflicts: ConflictCollector,
-        _ sampleItem: SampleItem,
+        _ demoItem: DashboardDemoItem,
         _ caches: DaxCacheMonitor,
         gatewayPort: UInt16,
         startedAt: UInt64,
         on loop: EventLoop,
-        route: @escaping @MainLoop () async -> RoutingSampleSource?,
+        route: @escaping @MainLoop () async -> RoutingStatusSample?,
         localState: @escaping (ClusterTimeline, TimelineMembers) -> TimelineSampleBuilder.LocalState
     ) {
         self.recording = recording
@@ -62,19 +62,19 @@ import Telemetry
         self.changes = changes
         self.conflicts = ConflictEventMonitor(conflicts, recording, on: loop)
         self.triggers = TriggerTimelineMonitor(recording)
-        self.sampleItem = sampleItem
+        self.demoItem = demoItem
         self.caches = caches
         self.gatewayPort = gatewayPort
         self.clock = TimelineClock(startedAt: startedAt)
         self.loop = loop
         self.http = HTTPClient(loop, keepsConnections: true)
-        self.sleeper = Sleeper(loop)
+        self.sleeper = InterruptibleSleep(loop)
         self.localState = localState
         self.route = route
     }
 
     /// Converts a time on the loop's clock to timeline time.
-    public func timelineTime(_ at: UInt64) -> UInt64 { self.clock.time(at) }
+    public func timelineTime(_ at: UInt64) -> UInt64 { self.clock.timelineTime(at: at) }
 
     // MARK: Sampling
 
@@ -82,33 +82,33 @@ import Telemetry
     /// changed.
     ///
     /// Samples and faults refer to nodes by index, so past ones are not carried over.
-    func replaceMembers(recording: ClusterTimeline, members: TimelineMembers, sampleItem sample: SampleItem?) {
+    func replaceMembers(recording: ClusterTimeline, members: TimelineMembers, demoItem sample: DashboardDemoItem?) {
         let former = self.recording
         (self.recording, self.members) = (recording, members)
         self.recording.experiment = former.experiment
         self.recording.details = former.details
         // Conflict events refer to regions by index.
         for event in former.events where sample == nil || event.kind != .conflict {
-            self.recording.add(event)
+            self.recording.addEvent(event)
         }
         self.builder = TimelineSampleBuilder(recording, ids: members.nodes)
         if let sample {
-            self.sampleItem = sample
+            self.demoItem = sample
             self.conflicts.regions = recording.regions.map(\.name)
             self.triggers = TriggerTimelineMonitor(recording)
         }
-        self.viewers.send("film", self.recording.bytes())
-        self.publishSampleItem()
+        self.viewers.broadcast(event: "film", data: self.recording.serialized())
+        self.publishDemoItem()
         self.needsImmediateSample = true
     }
 
     /// Samples until the cluster stops.
     public func run(until isOver: @escaping @MainLoop () -> Bool) {
-        MainLoop.start {
+        MainLoop.startTask {
             while !isOver() {
                 let begun = self.loop.now
                 let responseTime = await self.takeSample() / 1_000_000
-                await self.waitForNextSample(ChangePollInterval.pause(after: responseTime), since: begun)
+                await self.waitForNextSample(ReplicationPollInterval.nextInterval(responseTime: responseTime), since: begun)
             }
         }
     }
@@ -119,7 +119,7 @@ import Telemetry
         let elapsed = { (self.loop.now - begun) / 1_000_000 }
         // With many tables, even one poll per second is too expensive.
         let wanted = {
-            max(pace > ChangePollInterval.interval ? pace : 0, self.viewers.interval ?? pace)
+            max(pace > ReplicationPollInterval.interval ? pace : 0, self.viewers.interval ?? pace)
         }
         while !self.needsImmediateSample || self.viewers.isEmpty {
             let (interval, passed) = (wanted(), elapsed())
@@ -133,12 +133,12 @@ import Telemetry
 
     /// Polls all processes, publishes a sample, and returns the slowest node's response time.
     private func takeSample() async -> UInt64 {
-        async let status = self.gatewayStatus()
+        async let status = self.fetchGatewayStatus()
         async let routeStatus = self.route()
         let responseTime = await self.changes.poll()
         let (gateway, route) = await (status, routeStatus)
         let now = self.loop.now
-        self.clock.detectSleep(now: now)
+        self.clock.detectSystemSuspend(now: now)
         var point = self.builder.makeSample(
             at: self.timelineTime(now),
             summary: self.changes.summary,
@@ -146,104 +146,104 @@ import Telemetry
             localState: self.localState(self.recording, self.members),
             now: now
         )
-        point.conflicts = self.listConflicts(until: point.at)
-        let triggers = self.triggers.sample(self.changes.summary, now: now)
+        point.conflicts = self.addConflictEvents(until: point.at)
+        let triggers = self.triggers.sampleTriggers(self.changes.summary, now: now)
         point.triggers = triggers.metrics
         point.caches = self.caches.timelineMetrics(for: self.recording.regions.map(\.name))
-        point.route = route?.metrics(for: self.recording.regions.map(\.name))
+        point.route = route?.timelineMetrics(for: self.recording.regions.map(\.name))
         self.publishSample(point, now: now)
-        for event in triggers.events { self.add(event, at: point.at) }
-        self.conflicts.readIfChanged(count: self.changes.summary.conflictsCounted)
+        for event in triggers.events { self.addEvent(event, at: point.at) }
+        self.conflicts.fetchConflictsIfChanged(count: self.changes.summary.conflictsCounted)
         if self.experimentSlot.isAbandoned(now: now) { self.publishExperiment(self.experimentSlot.abandonedProgress) }
-        await self.pollSampleItem()
+        await self.pollDemoItem()
         return responseTime
     }
 
-    private func pollSampleItem() async {
+    private func pollDemoItem() async {
         let summary = self.changes.summary
         let tables = self.recording.regions.map { summary.tableNames(in: $0.name) }
-        guard !self.viewers.isEmpty else { return self.sampleItem.updateState(forTables: tables) }
-        if await self.sampleItem.poll(tables) { self.publishSampleItem() }
+        guard !self.viewers.isEmpty else { return self.demoItem.updateState(forTables: tables) }
+        if await self.demoItem.refreshValues(tables: tables) { self.publishDemoItem() }
     }
 
-    private func publishSampleItem() {
-        self.viewers.send("sample", JSONValue(encoding: self.sampleItem.report))
+    private func publishDemoItem() {
+        self.viewers.broadcast(event: "sample", data: JSONValue(encoding: self.demoItem.report))
     }
 
     /// Starts creating the sample item if the cluster has no tables, and streams its progress to
     /// viewers.
-    public func createSampleItem() async -> SupervisorAPI.Sample {
+    public func createDemoItem() async -> SupervisorAPI.Sample {
         await self.changes.poll()
-        await self.pollSampleItem()
-        guard self.sampleItem.claimCreation() else { return self.sampleItem.report }
-        MainLoop.start {
+        await self.pollDemoItem()
+        guard self.demoItem.tryBeginCreation() else { return self.demoItem.report }
+        MainLoop.startTask {
             do throws(ClusterError) {
-                try await self.sampleItem.create()
+                try await self.demoItem.createTableAndItem()
             } catch {
-                self.add(.table, "could not create the sample item: \(error.message)")
+                self.addEvent(.table, "could not create the sample item: \(error.message)")
             }
-            self.publishSampleItem()
+            self.publishDemoItem()
         }
-        self.publishSampleItem()
-        return self.sampleItem.report
+        self.publishDemoItem()
+        return self.demoItem.report
     }
 
-    private func gatewayStatus() async -> TimedGatewayStatus? {
-        let request = GatewayAPI.status.request(port: self.gatewayPort, timeoutMilliseconds: 1_000)
+    private func fetchGatewayStatus() async -> TimedGatewayStatus? {
+        let request = GatewayAPI.status.makeRequest(port: self.gatewayPort, timeoutMilliseconds: 1_000)
         let result = await self.http.send(request)
-        let status = self.gatewayResponses.response(result, port: self.gatewayPort)
+        let status = self.gatewayResponses.decodeResponse(result, port: self.gatewayPort)
         return status.map { TimedGatewayStatus(status: $0, receivedAt: self.loop.now) }
     }
 
     private func publishSample(_ point: TimelineSample, now: UInt64) {
         self.shownAt = point.at
         // Allow for timer jitter of a few milliseconds.
-        let isKept = now >= self.keptAt + ChangePollInterval.interval * 950_000
+        let isKept = now >= self.keptAt + ReplicationPollInterval.interval * 950_000
         if isKept {
             self.keptAt = now
-            self.viewers.send("moment", self.recording.append(point))
+            self.viewers.broadcast(event: "moment", data: self.recording.appendSample(point))
         } else {
-            self.viewers.send("moment", point.json)
+            self.viewers.broadcast(event: "moment", data: point.json)
         }
     }
 
-    func add(_ event: TimelineEvent) {
-        self.recording.add(event)
-        self.viewers.send("event", event.json)
+    func addEvent(_ event: TimelineEvent) {
+        self.recording.addEvent(event)
+        self.viewers.broadcast(event: "event", data: event.json)
     }
 
     /// Adds an event at the current time.
-    public func add(_ kind: TimelineEvent.Kind, _ text: String) {
-        self.add(TimelineEvent(at: self.timelineTime(self.loop.now), kind, text))
+    public func addEvent(_ kind: TimelineEvent.Kind, _ text: String) {
+        self.addEvent(TimelineEvent(at: self.timelineTime(self.loop.now), kind, text))
     }
 
-    private func add(_ event: TimelineEvent, at time: UInt64) {
+    private func addEvent(_ event: TimelineEvent, at time: UInt64) {
         var event = event
         event.at = time
-        self.add(event)
+        self.addEvent(event)
     }
 
-    /// Adds the new conflict events, and returns the total for the sample at `timelineTime`.
+    /// Adds the new conflict events, and returns the total for the sample at `time`.
     ///
     /// No event is placed before the previous sample, so every sample's total matches the events up
     /// to it. Conflicts from before the cluster started are counted but not listed.
-    private func listConflicts(until time: UInt64) -> UInt64? {
+    private func addConflictEvents(until time: UInt64) -> UInt64? {
         let (events, total) = self.conflicts.takeEvents()
         for (event, ago) in events where ago < time {
-            self.add(event, at: min(time, max(time - ago, self.shownAt + 1)))
+            self.addEvent(event, at: min(time, max(time - ago, self.shownAt + 1)))
         }
         return total
     }
 
-    func publishFault(_ fault: FaultBand) {
-        guard self.recording.upsert(fault) else { return }
-        self.viewers.send("fault", fault.json)
+    func publishFault(_ fault: TimelineFault) {
+        guard self.recording.upsertFault(fault) else { return }
+        self.viewers.broadcast(event: "fault", data: fault.json)
         self.needsImmediateSample = true
     }
 
     /// Shows an experiment's progress; returns false while another run is being shown.
     public func updateExperiment(_ experiment: SupervisorAPI.ExperimentProgress) -> Bool {
-        guard self.experimentSlot.update(experiment, now: self.loop.now) else { return false }
+        guard self.experimentSlot.updateProgress(experiment, now: self.loop.now) else { return false }
         self.publishExperiment(experiment)
         return true
     }
@@ -252,20 +252,20 @@ import Telemetry
         var json = JSONValue(encoding: experiment)
         json["faultAt"] = JSONValue(encoding: experiment.faultAtNs.map(self.timelineTime))
         self.recording.experiment = json
-        self.viewers.send("experiment", json)
+        self.viewers.broadcast(event: "experiment", data: json)
     }
 
     // MARK: Viewers
 
     /// Returns the last `seconds` of the recording as JSON.
-    func recording(lastSeconds seconds: UInt64) -> [UInt8] {
-        self.recording.bytes(last: seconds * 1_000_000)
+    func encodeRecording(lastSeconds seconds: UInt64) -> [UInt8] {
+        self.recording.serialized(last: seconds * 1_000_000)
     }
 
     /// Sends a new viewer the recording so far, and subscribes it to updates.
     func addViewer(_ stream: EventStream, interval: UInt64, recording: [UInt8]) {
-        guard stream.send("film", recording),
-            stream.send("sample", JSONValue(encoding: self.sampleItem.report).serialized())
+        guard stream.send(event: "film", data: recording),
+            stream.send(event: "sample", data: JSONValue(encoding: self.demoItem.report).serialized())
         else { return }
         self.viewers.add(stream, interval: min(max(interval, Self.intervalMin), Self.intervalMax))
         self.sleeper.wake()

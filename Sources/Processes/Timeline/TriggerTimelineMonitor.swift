@@ -5,13 +5,13 @@ public import Telemetry
 
 /// Samples trigger progress for the timeline, and reports when a failing function blocks its shard.
 public struct TriggerTimelineMonitor {
-    private struct Part: Hashable {
+    private struct TriggerPartition: Hashable {
         var trigger: String
         var partition: UInt64
     }
 
     /// A period in which a trigger's function keeps failing.
-    private struct Blockage {
+    private struct FailurePeriod {
         /// The period's start, on the loop's clock.
         var since: UInt64
         /// The number of changes that were discarded before the period.
@@ -19,8 +19,8 @@ public struct TriggerTimelineMonitor {
     }
 
     private let regions: [String]
-    private var taken: [Part: (rate: Rate, count: UInt64)] = [:]
-    private var blockages: [String: Blockage] = [:]
+    private var taken: [TriggerPartition: (rate: RateMeter, count: UInt64)] = [:]
+    private var blockages: [String: FailurePeriod] = [:]
 
     /// The consecutive failures that count as blocked; the immediate retry after one usually
     /// succeeds.
@@ -30,11 +30,11 @@ public struct TriggerTimelineMonitor {
     public init(_ timeline: ClusterTimeline) { self.regions = timeline.regions.map(\.name) }
 
     /// Returns each trigger's metrics and any new events; `now` is on the loop's clock.
-    public mutating func sample(
+    public mutating func sampleTriggers(
         _ summary: ClusterReplicationSummary,
         now: UInt64
     ) -> (metrics: [TimelineSample.Trigger], events: [TimelineEvent]) {
-        let heardAt = summary.regionStates.compactMap(\.heardAt).max() ?? now
+        let heardAt = summary.regionStates.compactMap(\.lastResponseAt).max() ?? now
         let (before, known) = (self.taken, summary.triggers.sorted)
         self.taken = [:]
         var metrics: [TimelineSample.Trigger] = []
@@ -52,41 +52,41 @@ public struct TriggerTimelineMonitor {
             metric.isEnabled = definition.enabled && !isOver
             if trigger.isComplete { metric.oldest = (trigger.oldestAge ?? 0) / 1_000 }
             if trigger.failures ?? 0 >= Self.failuresMin {
-                metric.error = Self.errorLine(trigger.lastError)
+                metric.error = Self.formatErrorLine(trigger.lastError)
             }
             var rates: [UInt64?] = []
             for (partition, reader) in trigger.readers {
-                let part = Part(trigger: id, partition: partition)
+                let part = TriggerPartition(trigger: id, partition: partition)
                 let count = reader.taken
                 // A new leader may report a lower count, which leaves the recent rate unknown.
-                var rate = before[part].flatMap { $0.count <= count ? $0.rate : nil } ?? Rate()
-                rates.append(rate.update(count, at: heardAt))
+                var rate = before[part].flatMap { $0.count <= count ? $0.rate : nil } ?? RateMeter()
+                rates.append(rate.recordReading(count, at: heardAt))
                 self.taken[part] = (rate, count)
             }
             if trigger.isComplete, !rates.contains(nil) {
                 metric.processed = rates.reduce(0) { $0 + ($1 ?? 0) }
             }
             metrics.append(metric)
-            if let event = self.transitionEvent(metric, trigger, now: now) { events.append(event) }
+            if let event = self.blockedOrResumedEvent(for: metric, trigger: trigger, now: now) { events.append(event) }
         }
         self.blockages = self.blockages.filter { id, _ in known.contains { $0.definition.id == id } }
         return (metrics, events)
     }
 
     /// Returns an event if the trigger has become blocked or has resumed.
-    private mutating func transitionEvent(
-        _ metric: TimelineSample.Trigger,
-        _ trigger: ClusterTriggerSummary.Trigger,
+    private mutating func blockedOrResumedEvent(
+        for metric: TimelineSample.Trigger,
+        trigger: ClusterTriggerSummary.Trigger,
         now: UInt64
     ) -> TimelineEvent? {
         guard metric.isEnabled else {
             self.blockages[metric.id] = nil
             return nil
         }
-        let abandoned = trigger.sum(\.abandoned) ?? 0
+        let abandoned = trigger.sumOverPartitions(\.abandoned) ?? 0
         guard let blockage = self.blockages[metric.id] else {
             guard let error = metric.error else { return nil }
-            self.blockages[metric.id] = Blockage(since: now, abandoned: abandoned)
+            self.blockages[metric.id] = FailurePeriod(since: now, abandoned: abandoned)
             return TimelineEvent(
                 at: 0,
                 .trigger,
@@ -101,7 +101,7 @@ public struct TriggerTimelineMonitor {
         }
         self.blockages[metric.id] = nil
         let lost = abandoned - min(abandoned, blockage.abandoned)
-        let price = lost > 0 ? "; \(DisplayFormat.count(Int(lost), "change")) discarded" : ""
+        let price = lost > 0 ? "; \(DisplayFormat.pluralize(Int(lost), "change")) discarded" : ""
         return TimelineEvent(
             at: 0,
             .heal,
@@ -118,7 +118,7 @@ public struct TriggerTimelineMonitor {
     }
 
     /// Formats an error as one truncated line.
-    private static func errorLine(_ error: String?) -> String {
+    private static func formatErrorLine(_ error: String?) -> String {
         let line = (error ?? "the function failed").split(whereSeparator: \.isNewline).joined(
             separator: " "
         )

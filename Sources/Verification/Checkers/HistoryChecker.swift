@@ -3,9 +3,9 @@ public import History
 /// Runs the checks of a plan over a history.
 public enum HistoryChecker {
     /// Checks a history, by default with every check that it has data for.
-    public static func check(_ history: History, _ plan: CheckPlan = CheckPlan()) -> CheckReport {
-        do throws(EvidenceError) {
-            return self.check(try Evidence(history), history.names, plan)
+    public static func runChecks(on history: History, plan: CheckPlan = CheckPlan()) -> CheckReport {
+        do throws(MalformedHistoryError) {
+            return self.runChecks(on: try CheckerInput(history), names: history.names, plan: plan)
         } catch {
             let check = plan.checks?.first ?? .linearizability
             var result = CheckResult(check)
@@ -14,36 +14,36 @@ public enum HistoryChecker {
         }
     }
 
-    public static func check(
-        _ evidence: Evidence,
-        _ names: HistoryNames,
-        _ plan: CheckPlan = CheckPlan()
+    public static func runChecks(
+        on evidence: CheckerInput,
+        names: HistoryStringTable,
+        plan: CheckPlan = CheckPlan()
     ) -> CheckReport {
-        let file = HistoryIndex(evidence, names)
-        let wanted = plan.checks ?? Check.allCases
-        let has = { (group: Check.Group) in wanted.contains { $0.group == group } }
+        let history = HistoryIndex(evidence, names)
+        let wanted = plan.checks ?? ConsistencyCheck.allCases
+        let has = { (group: ConsistencyCheck.Group) in wanted.contains { $0.group == group } }
         var results: [CheckResult] = []
-        for kind in [Check.linearizability, .acrossRegions] where wanted.contains(kind) {
-            var check = LinearizabilityCheck(kind, file, plan)
+        for kind in [ConsistencyCheck.linearizability, .acrossRegions] where wanted.contains(kind) {
+            var check = LinearizabilityCheck(kind, history, plan)
             results.append(check.run())
         }
-        if wanted.contains(.sameOrder) { results.append(SameOrderCheck(file, plan).run()) }
+        if wanted.contains(.sameOrder) { results.append(CrossRegionOrderCheck(history, plan).run()) }
         if has(.transactions) {
-            var check = TransactionCheck(file, plan)
+            var check = TransactionCheck(history, plan)
             results.append(check.run())
         }
-        let lost = has(.lww) ? file.losses().writes : []
-        if has(.lww) { results += self.checkLastWriterWins(file) + [self.lostWritesResult(lost)] }
+        let lost = has(.lww) ? history.findLostWrites().writes : []
+        if has(.lww) { results += self.checkLastWriterWins(history) + [self.lostWritesResult(lost)] }
         if has(.sessions) {
-            var check = SessionCheck(file, plan)
+            var check = SessionGuaranteeCheck(history, plan)
             results += check.run()
         }
         if has(.pages) {
-            var check = PaginationCheck(file)
+            var check = PaginationCheck(history)
             results.append(check.run())
         }
         if has(.staleness) {
-            var check = StalenessCheck(file, plan)
+            var check = StalenessCheck(history, plan)
             results.append(check.run())
         }
         var report = self.makeReport(from: results, wanted: wanted, evidence: evidence, isExplicit: plan.checks != nil)
@@ -54,19 +54,19 @@ public enum HistoryChecker {
     }
 
     /// Checks that each key is linearizable across all regions, regardless of its table's mode.
-    public static func checkAcrossRegions(_ evidence: Evidence, _ names: HistoryNames) -> CheckResult {
+    public static func checkAcrossRegions(_ evidence: CheckerInput, names: HistoryStringTable) -> CheckResult {
         var plan = CheckPlan(checks: [.acrossRegions])
         plan.treatsAllAsStrong = true
-        return self.check(evidence, names, plan).results[0]
+        return self.runChecks(on: evidence, names: names, plan: plan).results[0]
     }
 
-    private static func checkLastWriterWins(_ file: HistoryIndex) -> [CheckResult] {
-        var convergence = ConvergenceCheck(file)
+    private static func checkLastWriterWins(_ history: HistoryIndex) -> [CheckResult] {
+        var convergence = ConvergenceCheck(history)
         convergence.run()
-        var replicas = ReplicaCheck(file)
+        var replicas = ReplicaApplyCheck(history)
         replicas.run()
-        var timestamps = TimestampCheck(file)
-        var conflicts = ConflictCheck(file)
+        var timestamps = TimestampCheck(history)
+        var conflicts = ConflictCheck(history)
         return convergence.results + replicas.results + [
             timestamps.run(), conflicts.run(),
         ]
@@ -82,36 +82,36 @@ public enum HistoryChecker {
     /// Builds the report in the order of `Check.allCases`, merging partial results of one check.
     private static func makeReport(
         from parts: [CheckResult],
-        wanted: [Check],
-        evidence: Evidence,
+        wanted: [ConsistencyCheck],
+        evidence: CheckerInput,
         isExplicit: Bool
     ) -> CheckReport {
         let lacksFinals =
-            evidence.finals.isEmpty && evidence.operations.contains(where: \.mayHaveWritten)
+            evidence.finalStates.isEmpty && evidence.operations.contains(where: \.mayHaveWritten)
         var results: [CheckResult] = []
-        var leftOut: [Check] = []
-        for check in Check.allCases where wanted.contains(check) {
+        var leftOut: [ConsistencyCheck] = []
+        for check in ConsistencyCheck.allCases where wanted.contains(check) {
             var result = CheckResult(check)
             for part in parts where part.check == check {
                 result.verdict = result.verdict.combined(with: part.verdict)
                 // Partial results cover the same subjects.
-                result.judged = max(result.judged, part.judged)
+                result.checkedCount = max(result.checkedCount, part.checkedCount)
                 result.violations += part.violations
                 result.metrics += part.metrics
                 result.notices += part.notices
                 result.isTruncated = result.isTruncated || part.isTruncated
             }
-            if check.needsFinals, lacksFinals, let why = evidence.missingFinalsReason {
+            if check.needsFinalStates, lacksFinals, let why = evidence.missingFinalsReason {
                 result.verdict = .unknown("the history ends \(why)")
-            } else if result.judged == 0, result.verdict.isValid {
+            } else if result.checkedCount == 0, result.verdict.isValid {
                 // A requested group must have checked at least one subject.
                 let hasOthers = parts.contains {
-                    wanted.contains($0.check) && $0.check.group == check.group && $0.judged > 0
+                    wanted.contains($0.check) && $0.check.group == check.group && $0.checkedCount > 0
                 }
                 // Requesting the entire group does not imply that there is an MRSC table.
                 let isIncidental = check.isStrongTableOnly && wanted.contains(.linearizability)
                 guard isExplicit, !hasOthers, !isIncidental else {
-                    if check.needsFinals, lacksFinals { leftOut.append(check) }
+                    if check.needsFinalStates, lacksFinals { leftOut.append(check) }
                     continue
                 }
                 result.verdict = .unknown("the history contains no data for this check")

@@ -5,7 +5,7 @@ public struct GroupedRows: Sendable {
     private var starts: [UInt32]
     private var rows: [UInt32]
 
-    /// Groups rows by the result of `group`, which must be less than `groups`.
+    /// Groups rows by the result of `group`, which must be less than `replicationGroups`.
     init(rows count: Int, groups: Int, group: (Int) -> Int) {
         var starts = [UInt32](repeating: 0, count: groups + 1)
         for row in 0..<count { starts[group(row) + 1] += 1 }
@@ -44,68 +44,68 @@ extension RandomAccessCollection where Index == Int {
 /// A history indexed by key and by write, built once for all checks.
 public struct HistoryIndex: Sendable {
     /// The events in time order, with each re-created table treated as a separate table.
-    public let evidence: Evidence
-    public let names: HistoryNames
+    public let evidence: CheckerInput
+    public let names: HistoryStringTable
     /// Rows of `evidence.operations`, in the order of their invocation.
     public let operations: GroupedRows
     /// Rows of `evidence.applied`, in the order seen.
     public let applied: GroupedRows
     /// Rows of `evidence.finals`.
-    let finals: GroupedRows
+    let finalStates: GroupedRows
     /// By write: the row of its operation, or `none`.
     private var writers: [UInt32]
     /// The first timestamp seen for each write.
     private var timestamps: [HistoryTimestamp?]
     /// For each write name, whether two operations used it.
     private var isShared: [Bool]
-    let loaded: PreloadedTables
+    let preloadedTables: PreloadedTables
     /// By the table's number: whether all replicas that it ever had were strong ones.
-    private var strong: [UInt32: Bool] = [:]
+    private var isStrongByTable: [UInt32: Bool] = [:]
     /// By table number, for the tables that had a disassociation.
     let groups: [UInt32: ReplicationGroups]
-    let walks: PaginatedReadFinder
+    let readFinder: PaginatedReadFinder
     /// The position in event order at which the last write began or was applied.
     let lastChange: UInt32
     /// The key directory, present only if the history has pages to check.
-    let directory: KeyDirectory?
+    let directory: TableKeyIndex?
 
     static let none: UInt32 = .max
 
     public var keyCount: Int { self.names.keyCount }
 
-    public init(_ evidence: Evidence, _ names: HistoryNames) {
+    public init(_ evidence: CheckerInput, _ names: HistoryStringTable) {
         var evidence = evidence
         var names = names
         evidence.sortByTime()
         evidence.resolveWriteNames()
         evidence.separateTableIncarnations(&names)
-        self.loaded = PreloadedTables(&evidence, &names)
-        self.groups = ReplicationGroups.all(in: evidence, regions: names.regions.count)
-        self.walks = PaginatedReadFinder(evidence.pages)
-        self.directory = evidence.pageCount > 0 ? KeyDirectory(names) : nil
+        self.preloadedTables = PreloadedTables(&evidence, &names)
+        self.groups = ReplicationGroups.makeByTable(from: evidence, regions: names.regions.count)
+        self.readFinder = PaginatedReadFinder(evidence.pages)
+        self.directory = evidence.pageCount > 0 ? TableKeyIndex(names) : nil
         if let directory = self.directory {
-            evidence.addReads(of: self.walks.walks, directory, names)
+            evidence.addItemReads(of: self.readFinder.reads, directory: directory, names: names)
         }
         self.evidence = evidence
         self.names = names
-        func byKey<Row>(_ rows: [Row], _ key: (Row) -> KeyName) -> GroupedRows {
+        func groupByKey<Row>(_ rows: [Row], _ key: (Row) -> InternedKey) -> GroupedRows {
             GroupedRows(rows: rows.count, groups: names.keyCount) { Int(key(rows[$0]).number) }
         }
         let operations = evidence.operations
         let applied = evidence.applied
-        self.operations = byKey(operations, \.key)
-        self.applied = byKey(applied, \.key)
-        self.finals = byKey(evidence.finals, \.key)
+        self.operations = groupByKey(operations, \.key)
+        self.applied = groupByKey(applied, \.key)
+        self.finalStates = groupByKey(evidence.finalStates, \.key)
         let lastWrite = operations.last { $0.kind.isWrite }?.invoked ?? 0
         self.lastChange = max(lastWrite, applied.last?.rank ?? 0)
         self.writers = [UInt32](repeating: Self.none, count: names.writeCount)
         self.timestamps = [HistoryTimestamp?](repeating: nil, count: names.writeCount)
         self.isShared = [Bool](repeating: false, count: names.writeCount)
         for (birth, _) in evidence.creations where birth.origin != nil {
-            self.strong[birth.table.number] =
-                birth.isStrong && self.strong[birth.table.number] ?? true
+            self.isStrongByTable[birth.table.number] =
+                birth.isStrong && self.isStrongByTable[birth.table.number] ?? true
         }
-        for write in self.loaded.ambiguous { self.isShared[Int(write.number)] = true }
+        for write in self.preloadedTables.ambiguous { self.isShared[Int(write.number)] = true }
         for (row, operation) in operations.enumerated() {
             guard let write = operation.write else { continue }
             let index = Int(write.number)
@@ -126,34 +126,34 @@ public struct HistoryIndex: Sendable {
         }
     }
 
-    public func operation(_ row: UInt32) -> Operation { self.evidence.operations[Int(row)] }
-    public func decision(_ row: UInt32) -> AppliedRecord { self.evidence.applied[Int(row)] }
+    public func operationAtRow(_ row: UInt32) -> HistoryOperation { self.evidence.operations[Int(row)] }
+    public func appliedRecord(_ row: UInt32) -> AppliedRecord { self.evidence.applied[Int(row)] }
 
     /// Whether the key's table is strongly consistent over its regions.
-    public func isStrong(_ key: Int) -> Bool {
-        self.strong[self.names.tableNumber(of: KeyName(UInt32(key)))] ?? false
+    public func isStrongTable(key: Int) -> Bool {
+        self.isStrongByTable[self.names.tableNumber(of: InternedKey(UInt32(key)))] ?? false
     }
 
     /// Returns nil unless a replica of the key's table was disassociated.
-    public func groups(of key: Int) -> ReplicationGroups? {
-        self.groups.isEmpty ? nil : self.groups[self.names.tableNumber(of: KeyName(UInt32(key)))]
+    public func replicationGroups(of key: Int) -> ReplicationGroups? {
+        self.groups.isEmpty ? nil : self.groups[self.names.tableNumber(of: InternedKey(UInt32(key)))]
     }
 
     /// The operation that made a version; nil if the history has none.
-    func writer(of write: WriteName) -> UInt32? {
+    func writerRow(of write: InternedWriteID) -> UInt32? {
         let row = self.writers[Int(write.number)]
         return row == Self.none ? nil : row
     }
 
     /// Returns a version's timestamp, or nil if it is unknown or two operations used the name.
-    func timestamp(of write: WriteName) -> HistoryTimestamp? {
-        self.isShared(write) ? nil : self.timestamps[Int(write.number)]
+    func timestamp(of write: InternedWriteID) -> HistoryTimestamp? {
+        self.isWriteIDReused(write) ? nil : self.timestamps[Int(write.number)]
     }
 
-    func isShared(_ write: WriteName) -> Bool { self.isShared[Int(write.number)] }
+    func isWriteIDReused(_ write: InternedWriteID) -> Bool { self.isShared[Int(write.number)] }
 
     /// Returns a write operation's timestamp, from its response or from a replica.
-    public func timestamp(of operation: Operation) -> HistoryTimestamp? {
+    public func timestamp(of operation: HistoryOperation) -> HistoryTimestamp? {
         operation.timestamp ?? operation.write.flatMap { self.timestamp(of: $0) }
     }
 }

@@ -17,7 +17,7 @@ public struct ReplicationGroups: Sendable {
     private var moves: [[GroupChange]]
 
     /// Returns the groups of the tables that had a disassociation, by table number.
-    static func all(in evidence: Evidence, regions: Int) -> [UInt32: ReplicationGroups] {
+    static func makeByTable(from evidence: CheckerInput, regions: Int) -> [UInt32: ReplicationGroups] {
         typealias Change = (table: UInt32, region: Int, time: HistoryTime, source: RegionRank?)
         var changes: [Change] = evidence.disassociations.map {
             ($0.table.number, Int($0.region), $0.time, nil)
@@ -52,7 +52,7 @@ public struct ReplicationGroups: Sendable {
     }
 
     /// Whether a write that `source` acknowledged at `time` must reach `region` in the end.
-    public func mustReach(_ region: RegionRank, from source: RegionRank, at time: HistoryTime)
+    public func mustReplicate(to region: RegionRank, from source: RegionRank, at time: HistoryTime)
         -> Bool
     {
         self.group(of: source, at: time) == self.group(of: region)

@@ -6,17 +6,17 @@ import History
 /// after a deletion, and when two regions each create their own table.
 struct TableIncarnations {
     private struct TableReplica: Hashable {
-        var table: TableName
+        var table: InternedTable
         var region: RegionRank
     }
 
     /// Each incarnation, numbered from zero, with the event position at which it begins.
     private var incarnations: [TableReplica: [(begins: UInt32, life: Int)]] = [:]
     /// How many tables of a name there were.
-    private var counts: [TableName: Int] = [:]
+    private var counts: [InternedTable: Int] = [:]
 
-    /// Numbers the incarnations, using `firstUses` to detect tables older than any creation record.
-    init(_ creations: [(table: TableCreationEvent, rank: UInt32)], firstUses: [TableName: UInt32]) {
+    /// Numbers the incarnations, using `firstUseByTable` to detect tables older than any creation record.
+    init(_ creations: [(table: TableCreationEvent, rank: UInt32)], firstUses: [InternedTable: UInt32]) {
         for (creation, rank) in creations {
             let incarnation: Int
             if let origin = creation.origin {
@@ -34,55 +34,55 @@ struct TableIncarnations {
     /// Whether any name meant more than one table.
     var hasReusedNames: Bool { self.counts.values.contains { $0 > 1 } }
 
-    func incarnation(of table: TableName, in region: RegionRank, at rank: UInt32) -> Int {
+    func incarnation(of table: InternedTable, in region: RegionRank, at rank: UInt32) -> Int {
         let incarnations = self.incarnations[TableReplica(table: table, region: region)] ?? []
         return incarnations.last { $0.begins <= rank }?.life ?? 0
     }
 }
 
 /// Names for the second table of a name and those after it: `users (2)`.
-private struct IncarnationNames {
+private struct TableIncarnationNames {
     private struct Key: Hashable {
-        var key: KeyName
+        var key: InternedKey
         var incarnation: Int
     }
 
-    private(set) var names: HistoryNames
-    private var known: [Key: KeyName] = [:]
+    private(set) var names: HistoryStringTable
+    private var known: [Key: InternedKey] = [:]
 
-    init(_ names: HistoryNames) { self.names = names }
+    init(_ names: HistoryStringTable) { self.names = names }
 
-    private static func text(_ table: String, _ incarnation: Int) -> String { "\(table) (\(incarnation + 1))" }
+    private static func formatName(_ table: String, incarnation: Int) -> String { "\(table) (\(incarnation + 1))" }
 
-    mutating func table(_ table: TableName, _ incarnation: Int) -> TableName {
-        incarnation == 0 ? table : self.names.table(Self.text(self.names.display(table), incarnation))
+    mutating func renamedTable(_ table: InternedTable, incarnation: Int) -> InternedTable {
+        incarnation == 0 ? table : self.names.internTable(Self.formatName(self.names.displayName(table), incarnation: incarnation))
     }
 
-    mutating func key(_ key: KeyName, _ incarnation: Int) -> KeyName {
+    mutating func renamedKey(_ key: InternedKey, incarnation: Int) -> InternedKey {
         guard incarnation > 0 else { return key }
         let lookupKey = Key(key: key, incarnation: incarnation)
         if let known = self.known[lookupKey] { return known }
-        let table = self.names.display(tableOf: key)
-        let name = self.names.key(
+        let table = self.names.displayName(tableOf: key)
+        let name = self.names.internKey(
             self.names.bytes(of: key),
-            table: Array(Self.text(table, incarnation).utf8)
+            table: Array(Self.formatName(table, incarnation: incarnation).utf8)
         )
         self.known[lookupKey] = name
         return name
     }
 }
 
-extension Evidence {
+extension CheckerInput {
     /// Gives each later incarnation of a table its own name, so that checks can ignore name reuse.
-    mutating func separateTableIncarnations(_ names: inout HistoryNames) {
+    mutating func separateTableIncarnations(_ names: inout HistoryStringTable) {
         guard !self.creations.isEmpty else { return }
         let tables = (0..<UInt32(names.keyCount)).map {
-            TableName(names.tableNumber(of: KeyName($0)))
+            InternedTable(names.tableNumber(of: InternedKey($0)))
         }
-        let incarnations = TableIncarnations(self.creations, firstUses: self.firstUses(tables))
+        let incarnations = TableIncarnations(self.creations, firstUses: self.firstUseByTable(tables))
         guard incarnations.hasReusedNames else { return }
-        var made = IncarnationNames(names)
-        let homes = self.renameApplied(incarnations, tables, &made)
+        var made = TableIncarnationNames(names)
+        let homes = self.renameAppliedKeys(incarnations: incarnations, tables: tables, names: &made)
         for (row, operation) in self.operations.enumerated() {
             // A response belongs to the incarnation current at its time. An open operation may be
             // in any.
@@ -90,37 +90,37 @@ extension Evidence {
             let table = tables[Int(operation.key.number)]
             let home = operation.outcome == .open ? operation.write.flatMap { homes[$0] } : nil
             let incarnation = home ?? incarnations.incarnation(of: table, in: operation.region, at: rank)
-            self.operations[row].key = made.key(operation.key, incarnation)
+            self.operations[row].key = made.renamedKey(operation.key, incarnation: incarnation)
         }
-        for (row, state) in self.finals.enumerated() {
+        for (row, state) in self.finalStates.enumerated() {
             let table = tables[Int(state.key.number)]
             let incarnation = incarnations.incarnation(of: table, in: state.region, at: .max)
-            self.finals[row].key = made.key(state.key, incarnation)
+            self.finalStates[row].key = made.renamedKey(state.key, incarnation: incarnation)
         }
         for (number, page) in self.pages.pages.enumerated() {
             let request = page.request
             let rank = page.isReceived ? page.responded : page.requested
             let incarnation = incarnations.incarnation(of: request.table, in: request.region, at: rank)
             guard incarnation > 0 else { continue }
-            let table = made.table(request.table, incarnation)
-            self.pages.rename(number, table: table) { made.key($0, incarnation) }
+            let table = made.renamedTable(request.table, incarnation: incarnation)
+            self.pages.renameTableAndKeys(page: number, table: table) { made.renamedKey($0, incarnation: incarnation) }
         }
         for (row, request) in self.disassociations.enumerated() {
             let earlier = self.creations.partitionPoint { $0.table.time <= request.time }
             let rank = earlier == 0 ? 0 : self.creations[earlier - 1].rank
             let incarnation = incarnations.incarnation(of: request.table, in: request.region, at: rank)
-            self.disassociations[row].table = made.table(request.table, incarnation)
+            self.disassociations[row].table = made.renamedTable(request.table, incarnation: incarnation)
         }
         for (row, (creation, rank)) in self.creations.enumerated() {
             let incarnation = incarnations.incarnation(of: creation.table, in: creation.region, at: rank)
-            self.creations[row].table.table = made.table(creation.table, incarnation)
+            self.creations[row].table.table = made.renamedTable(creation.table, incarnation: incarnation)
         }
         names = made.names
     }
 
     /// Returns the position of each table's first successful use.
-    private func firstUses(_ tables: [TableName]) -> [TableName: UInt32] {
-        var first: [TableName: UInt32] = [:]
+    private func firstUseByTable(_ tables: [InternedTable]) -> [InternedTable: UInt32] {
+        var first: [InternedTable: UInt32] = [:]
         for operation in self.operations where operation.outcome == .ok {
             let table = tables[Int(operation.key.number)]
             first[table] = min(first[table] ?? .max, operation.returned)
@@ -134,24 +134,24 @@ extension Evidence {
     /// Assigns each apply record to the incarnation in which its partition first appeared.
     ///
     /// - Returns: The incarnation of each write, as applied in its own region.
-    private mutating func renameApplied(
-        _ incarnations: TableIncarnations,
-        _ tables: [TableName],
-        _ made: inout IncarnationNames
-    ) -> [WriteName: Int] {
+    private mutating func renameAppliedKeys(
+        incarnations: TableIncarnations,
+        tables: [InternedTable],
+        names made: inout TableIncarnationNames
+    ) -> [InternedWriteID: Int] {
         struct Partition: Hashable {
             var region: RegionRank
             var number: UInt64
         }
         var partitions: [Partition: Int] = [:]
-        var homes: [WriteName: Int] = [:]
+        var homes: [InternedWriteID: Int] = [:]
         for (row, record) in self.applied.enumerated() {
             let partition = Partition(region: record.region, number: record.partition)
             let table = tables[Int(record.key.number)]
             let incarnation =
                 partitions[partition] ?? incarnations.incarnation(of: table, in: record.region, at: record.rank)
             partitions[partition] = incarnation
-            self.applied[row].key = made.key(record.key, incarnation)
+            self.applied[row].key = made.renamedKey(record.key, incarnation: incarnation)
             if record.timestamp.region == record.region, let write = record.write.name {
                 homes[write] = incarnation
             }

@@ -67,10 +67,10 @@ public struct CheckMetric: Equatable, Sendable {
 
 /// The result of one check.
 public struct CheckResult: Equatable, Sendable {
-    public var check: Check
+    public var check: ConsistencyCheck
     public var verdict: Verdict = .valid
-    /// How many of the check's subjects were judged: keys, decisions, reads, as ``Check/subject``.
-    public var judged = 0
+    /// The number of keys, decisions or reads checked, in the unit of ``ConsistencyCheck/subject``.
+    public var checkedCount = 0
     /// The number of violations, of which the verdict describes one.
     public var violations = 0
     public var metrics: [CheckMetric] = []
@@ -81,12 +81,12 @@ public struct CheckResult: Equatable, Sendable {
 
     public static let noticesMax = 20
 
-    public init(_ check: Check) { self.check = check }
+    public init(_ check: ConsistencyCheck) { self.check = check }
 
-    public func metric(_ name: String) -> UInt64? { self.metrics.first { $0.name == name }?.value }
+    public func metric(named name: String) -> UInt64? { self.metrics.first { $0.name == name }?.value }
 
     /// Counts a violation; the counterexample with the fewest lines is kept.
-    mutating func recordViolation(_ summary: String, _ lines: [String]) {
+    mutating func recordViolation(_ summary: String, details lines: [String]) {
         self.violations += 1
         if case .invalid(let known) = self.verdict, known.lines.count <= lines.count { return }
         self.verdict = .invalid(Counterexample(summary, lines))
@@ -105,14 +105,14 @@ public struct CheckResult: Equatable, Sendable {
 public struct CheckReport: Equatable, Sendable {
     public var results: [CheckResult]
     /// Checks without a result, because no final states are there to judge.
-    public var skipped: [Check] = []
+    public var skipped: [ConsistencyCheck] = []
     /// Acknowledged writes that another version overwrote; nil if conflicts were not checked.
     var lostToConflicts: Int?
 
     /// The worst verdict of all checks.
     public var verdict: Verdict { self.results.reduce(.valid) { $0.combined(with: $1.verdict) } }
 
-    public subscript(check: Check) -> CheckResult? { self.results.first { $0.check == check } }
+    public subscript(check: ConsistencyCheck) -> CheckResult? { self.results.first { $0.check == check } }
 
     /// Reports the writes lost to conflicts, which a passing verdict does not rule out.
     public var conflictSummary: String {
@@ -128,7 +128,7 @@ public struct CheckReport: Equatable, Sendable {
 
     /// A summary of the verdict that names any checks it does not cover.
     public var conclusion: String {
-        let names = { (checks: [Check]) in checks.map(\.rawValue).joined(separator: ", ") }
+        let names = { (checks: [ConsistencyCheck]) in checks.map(\.rawValue).joined(separator: ", ") }
         switch self.verdict {
         case .valid where self.skipped.isEmpty: return "all checks passed"
         case .valid:
@@ -138,7 +138,7 @@ public struct CheckReport: Equatable, Sendable {
             return "violations of " + names(self.results.filter(\.verdict.isInvalid).map(\.check))
         case .unknown:
             let known = "no violation was found, but some checks could not complete"
-            let open = self.results.filter { $0.judged == 0 && !$0.verdict.isValid }
+            let open = self.results.filter { $0.checkedCount == 0 && !$0.verdict.isValid }
             guard case .unknown(let why) = open.first?.verdict else { return known }
             let alike = open.filter { $0.verdict == .unknown(why) }.map(\.check)
             return known + "; not checked: \(names(alike)), because \(why)"

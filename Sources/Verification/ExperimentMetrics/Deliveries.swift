@@ -1,18 +1,18 @@
 import History
 
-extension RunLog {
-    private struct Change: Hashable {
-        var key: KeyName
+extension ExperimentRunLog {
+    private struct DeliveredChange: Hashable {
+        var key: InternedKey
         var timestamp: HistoryTimestamp
     }
 
     /// Counts the changes that trigger functions received more than once.
     ///
     /// `undelivered` is the reason why more may follow, or nil if everything was delivered.
-    func deliveredTwice(since: HistoryTime, undelivered: String?) -> MetricReading {
-        var counts: [Change: Int] = [:]
+    func countDuplicateDeliveries(since: HistoryTime, undelivered: String?) -> MetricReading {
+        var counts: [DeliveredChange: Int] = [:]
         for delivery in self.deliveries where delivery.time >= since {
-            counts[Change(key: delivery.key, timestamp: delivery.timestamp), default: 0] += 1
+            counts[DeliveredChange(key: delivery.key, timestamp: delivery.timestamp), default: 0] += 1
         }
         guard !counts.isEmpty else { return .unknown("no trigger function received a change") }
         let repeated = UInt64(counts.values.count { $0 > 1 })

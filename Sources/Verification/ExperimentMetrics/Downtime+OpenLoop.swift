@@ -6,27 +6,27 @@ extension Downtime {
     /// `calls` are in the order of their starts. `part` is the share of them that went to the
     /// regions which failed.
     init(
-        _ source: Source,
+        _ source: TrafficSource,
         scheduled calls: [(start: HistoryTime, isSuccess: Bool)],
         part: Double = 1,
         faults: FaultPeriods
     ) {
         self.init(source: source)
         guard let first = calls.first?.start, let last = calls.last?.start else { return }
-        let threshold = Self.threshold(ofPart: part)
+        let threshold = Self.successThreshold(affectedShare: part)
         let rate = Double(calls.count) * Double(Self.second) / Double(max(last - first, 1))
         // The second term keeps a random run of successes in other regions from ending a dip.
         let recovery = max((1 - threshold) * rate, 2 + 8 * (1 - part))
-        var curve = SurplusCurve(start: first, noise: 0, recovery: recovery)
+        var curve = ThroughputDipDetector(start: first, noise: 0, recovery: recovery)
         var level = 0.0
         for call in calls {
-            curve.add(level, at: call.start)
+            curve.addPoint(level, at: call.start)
             level += (call.isSuccess ? 1 : 0) - threshold
         }
-        curve.add(level, at: last)
-        for dip in curve.finishedDips.compactMap(faults.clipped) { self.add(dip) }
-        guard let dip = curve.openDip.flatMap(faults.clipped) else { return }
-        self.add(dip)
+        curve.addPoint(level, at: last)
+        for dip in curve.finishedDips.compactMap(faults.partAfterFirstFault) { self.addPeriod(dip) }
+        guard let dip = curve.openDip.flatMap(faults.partAfterFirstFault) else { return }
+        self.addPeriod(dip)
         // If errors come at a low rate, one of the last requests can be one by chance.
         guard dip.length >= Self.periodMin, last - dip.until < Self.second else { return }
         self.unfinished = dip
@@ -46,21 +46,21 @@ extension Downtime {
         self.init(.probe, scheduled: calls, faults: faults)
         // A stalled service may serve its backlog within the timeout, so no call need fail.
         let successes = probe.filter { $0.outcome == .succeeded }.map(\.span.until).sorted()
-        let length = Span(calls.first?.start ?? 0, calls.last?.start ?? 0).length
+        let length = HistoryInterval(calls.first?.start ?? 0, calls.last?.start ?? 0).length
         let interval = length / HistoryTime(max(1, calls.count - 1))
         for (earlier, later) in zip(successes, successes.dropFirst()) {
-            guard var stall = faults.clipped(Span(earlier + interval, later)),
+            guard var stall = faults.partAfterFirstFault(HistoryInterval(earlier + interval, later)),
                 stall.length > Self.second
             else { continue }
             for dip in self.periods where dip.from < stall.until && stall.from < dip.until {
-                stall = Span(min(dip.from, stall.from), max(dip.until, stall.until))
+                stall = HistoryInterval(min(dip.from, stall.from), max(dip.until, stall.until))
             }
             self.periods.removeAll { stall.from <= $0.from && $0.until <= stall.until }
-            self.add(stall)
+            self.addPeriod(stall)
         }
         let partial = Downtime(.probe, scheduled: calls, part: Self.sensitivePart, faults: faults)
         self.raiseUpperBound(
-            to: partial.high,
+            to: partial.upperBound,
             because: "between a fifth and a half of the probe's calls kept failing; probe each "
                 + "region's customers in a run of their own, or limit availability instead"
         )

@@ -1,13 +1,13 @@
 /// A limit that a metric must meet.
 public struct Expectation: Equatable, Sendable {
-    public enum Relation: String, CaseIterable, Sendable {
+    public enum Comparison: String, CaseIterable, Sendable {
         case atMost = "<="
         case atLeast = ">="
         case below = "<"
         case above = ">"
         case equal = "="
 
-        public func holds(_ value: UInt64, limit: UInt64) -> Bool {
+        public func isSatisfied(_ value: UInt64, limit: UInt64) -> Bool {
             switch self {
             case .atMost: value <= limit
             case .atLeast: value >= limit
@@ -24,11 +24,11 @@ public struct Expectation: Equatable, Sendable {
     /// The expectation as the user wrote it.
     public var text: String
     public var subject: MetricSelector
-    public var relation: Relation
+    public var relation: Comparison
     /// In the unit of the subject.
     public var limit: UInt64
 
-    public init(_ text: String, _ subject: MetricSelector, _ relation: Relation, _ limit: UInt64) {
+    public init(_ text: String, _ subject: MetricSelector, _ relation: Comparison, _ limit: UInt64) {
         self.text = text
         self.subject = subject
         self.relation = relation
@@ -36,16 +36,16 @@ public struct Expectation: Equatable, Sendable {
     }
 
     /// Evaluates a reading, which never passes if it is unknown.
-    public func result(of reading: MetricReading) -> ExpectationResult {
+    public func evaluate(_ reading: MetricReading) -> ExpectationResult {
         switch reading {
-        case .known(let value): return self.holds(value) ? .passed : .failed
+        case .known(let value): return self.isSatisfied(value) ? .passed : .failed
         case .atLeast(let value, let why):
             if self.relation.isUpperBound { return self.exceedsLimit(value) ? .failed : .inconclusive(why) }
-            return self.holds(value) ? .passed : .inconclusive(why)
+            return self.isSatisfied(value) ? .passed : .inconclusive(why)
         case .between(let low, let high, let why):
-            if self.holds(low), self.holds(high) { return .passed }
+            if self.isSatisfied(low), self.isSatisfied(high) { return .passed }
             let isInside = self.relation == .equal && (low...high).contains(self.limit)
-            return self.holds(low) || self.holds(high) || isInside ? .inconclusive(why) : .failed
+            return self.isSatisfied(low) || self.isSatisfied(high) || isInside ? .inconclusive(why) : .failed
         case .never: return self.relation.isUpperBound ? .failed : .passed
         case .unknown(let why): return .inconclusive(why)
         }
@@ -61,10 +61,10 @@ public struct Expectation: Equatable, Sendable {
 
     /// Whether a value exceeds the limit, which must be an upper bound.
     private func exceedsLimit(_ value: UInt64) -> Bool {
-        self.relation == .equal ? value > self.limit : !self.holds(value)
+        self.relation == .equal ? value > self.limit : !self.isSatisfied(value)
     }
 
-    private func holds(_ value: UInt64) -> Bool { self.relation.holds(value, limit: self.limit) }
+    private func isSatisfied(_ value: UInt64) -> Bool { self.relation.isSatisfied(value, limit: self.limit) }
 }
 
 /// The result of evaluating an expectation.

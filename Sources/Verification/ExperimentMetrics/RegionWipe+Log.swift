@@ -6,10 +6,10 @@ extension RegionWipe {
     ///
     /// The title of such a fault ends in `wiped`. It names the region, or it and the wipes that
     /// overlap it name every node of the region that applied a write.
-    static func all(in log: RunLog, _ names: HistoryNames) -> [RegionWipe] {
+    static func findAll(in log: ExperimentRunLog, names: HistoryStringTable) -> [RegionWipe] {
         let faults = log.outages.filter { $0.text.hasSuffix(" wiped") }
         guard !faults.isEmpty else { return [] }
-        var nodes = [Set<NodeName>](repeating: [], count: names.regions.count)
+        var nodes = [Set<InternedNode>](repeating: [], count: names.regions.count)
         for record in log.evidence.applied { nodes[Int(record.region)].insert(record.node) }
         return faults.flatMap { fault in
             let active = faults.filter { $0.from <= fault.from && fault.from <= $0.until ?? .max }
@@ -21,7 +21,7 @@ extension RegionWipe {
             return names.regions.indices.filter { rank in
                 targets.contains(names.regions[rank])
                     || !nodes[rank].isEmpty
-                        && nodes[rank].allSatisfy { targets.contains(names.display($0)) }
+                        && nodes[rank].allSatisfy { targets.contains(names.displayName($0)) }
             }.map { RegionWipe(region: RegionRank($0), time: time) }
         }
     }

@@ -10,19 +10,19 @@ public struct ResponseClassifier: Sendable {
 
     private var open: [UInt64: PendingRequest] = [:]
     /// The region in which each table was last seen, until that region reports it missing.
-    private var homes: [UInt32: RegionRank] = [:]
+    private var lastSeenRegions: [UInt32: RegionRank] = [:]
 
     public init() {}
 
     /// Consumes the next client event, which must arrive in order.
     ///
     /// - Returns: The classification, if the event completes an operation or a page.
-    public mutating func classify(_ event: HistoryEvent, names: HistoryNames) -> ClientAttempt.Outcome? {
+    public mutating func classify(_ event: HistoryEvent, names: HistoryStringTable) -> ClientAttempt.Outcome? {
         switch event {
         case .invoke(let invocation):
             self.open[invocation.id] = (names.tableNumber(of: invocation.key), invocation.region)
         case .pageRequest(let invocation): self.open[invocation.id] = (invocation.table.number, invocation.region)
-        case .table(let creation): self.homes[creation.table.number] = creation.region
+        case .table(let creation): self.lastSeenRegions[creation.table.number] = creation.region
         case .ok(let completion): return self.recordSuccess(completion.id)
         case .page(let page): return self.recordSuccess(page.id)
         case .fail(let rejection): return self.classifyError(rejection.error, id: rejection.id, names: names)
@@ -35,16 +35,16 @@ public struct ResponseClassifier: Sendable {
     }
 
     private mutating func recordSuccess(_ id: UInt64) -> ClientAttempt.Outcome {
-        if let (table, region) = self.open.removeValue(forKey: id) { self.homes[table] = region }
+        if let (table, region) = self.open.removeValue(forKey: id) { self.lastSeenRegions[table] = region }
         return .served
     }
 
     private mutating func classifyError(
-        _ error: TextName,
+        _ error: InternedString,
         id: UInt64,
-        names: HistoryNames
+        names: HistoryStringTable
     ) -> ClientAttempt.Outcome {
-        let text = names.display(error)
+        let text = names.displayName(error)
         if Self.clientErrors.contains(text) || Self.malformed.contains(text) {
             self.open[id] = nil
             return Self.malformed.contains(text) ? .invalid : .served
@@ -53,9 +53,9 @@ public struct ResponseClassifier: Sendable {
         guard Self.notFoundErrors.contains(text) else {
             return Self.noResponseErrors.contains(text) ? .none : .failed
         }
-        guard let (table, region) = query, let home = self.homes[table] else { return .absent }
+        guard let (table, region) = query, let home = self.lastSeenRegions[table] else { return .absent }
         guard home == region else { return .failed }
-        self.homes[table] = nil
+        self.lastSeenRegions[table] = nil
         return .absent
     }
 

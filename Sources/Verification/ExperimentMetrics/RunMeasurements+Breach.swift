@@ -13,14 +13,14 @@ extension RunMeasurements {
         case .lost:
             let times =
                 self.lost.map(\.winner?.time) + self.strandedWrites.map { Optional($0.returnedAt) }
-            return self.lossTime(number: allowed, times)
+            return self.timeOfLoss(number: allowed, among: times)
         case .overwritten:
-            return self.lossTime(number: allowed, self.lost.map(\.winner?.time))
+            return self.timeOfLoss(number: allowed, among: self.lost.map(\.winner?.time))
         case .unavailable, .degraded: return self.budgetExhaustionTime(limit: expectation.limit, for: subject)
         case .rto, .errorWindow:
             let periods =
                 subject.metric == .rto
-                ? self.downtimes(subject).flatMap(\.periods) : self.errorWindows(subject)
+                ? self.measureDowntimes(subject).flatMap(\.periods) : self.errorWindows(subject)
             return periods.filter { $0.length > allowed }.map { $0.from + expectation.limit }.min()
         case .converged: return self.healedAt.map { $0 + expectation.limit }
         default: return nil
@@ -28,15 +28,15 @@ extension RunMeasurements {
     }
 
     /// Returns the time of the first loss beyond `number`.
-    private func lossTime(number: UInt64, _ times: [HistoryTime?]) -> HistoryTime? {
+    private func timeOfLoss(number: UInt64, among times: [HistoryTime?]) -> HistoryTime? {
         let known = times.compactMap { $0 }.sorted()
         return number < known.count ? known[Int(number)] : nil
     }
 
     /// Returns the time at which the accumulated periods reach the limit.
     private func budgetExhaustionTime(limit: HistoryTime, for subject: MetricSelector) -> HistoryTime? {
-        let regions: [RegionRank?] = subject.isOverall ? [nil] : self.regions(subject)
-        let all = regions.map { self.windows(subject.metric, in: $0) }
+        let regions: [RegionRank?] = subject.isOverall ? [nil] : self.selectedRegions(subject)
+        let all = regions.map { self.impairedPeriods(subject.metric, in: $0) }
         return all.compactMap { windows -> HistoryTime? in
             var rest = limit
             for window in windows {

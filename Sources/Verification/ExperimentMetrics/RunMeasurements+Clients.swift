@@ -3,7 +3,7 @@ import History
 /// Client-side metrics.
 extension RunMeasurements {
     /// Returns the rank of the selected region, or all ranks if none is selected.
-    func regions(_ subject: MetricSelector) -> [RegionRank] {
+    func selectedRegions(_ subject: MetricSelector) -> [RegionRank] {
         let all = self.names.regions.indices
         guard let name = subject.region else { return all.map { RegionRank($0) } }
         return all.filter { self.names.regions[$0] == name }.map { RegionRank($0) }
@@ -21,19 +21,19 @@ extension RunMeasurements {
     /// Returns the requests to the subject's regions, weighted for coordinated omission.
     private func weightedAttempts(
         _ subject: MetricSelector,
-        during periods: [Span]
+        during periods: [HistoryInterval]
     ) -> [(attempt: ClientAttempt, weight: Double)] {
-        let regions = self.regions(subject)
+        let regions = self.selectedRegions(subject)
         let attempts = self.attempts.filter { regions.contains($0.region) }
         guard !self.isOpenLoop else { return attempts.map { ($0, 1) } }
-        let weights = RequestWeights(attempts, self.service).weights(during: periods)
+        let weights = CoordinatedOmissionWeights(attempts, self.availabilityAnalyzer).requestWeights(during: periods)
         return zip(attempts, weights).map { ($0, $1) }
     }
 
-    func availability(_ subject: MetricSelector) -> MetricReading {
+    func measureAvailability(_ subject: MetricSelector) -> MetricReading {
         if let calls = self.probeCalls(for: subject) { return self.availability(of: calls) }
         let periods = self.outages.map {
-            Span($0.from, $0.until.map { $0 + Self.recoveryGrace } ?? .max)
+            HistoryInterval($0.from, $0.until.map { $0 + Self.recoveryGrace } ?? .max)
         }
         var (all, failed) = (0.0, 0.0)
         for (attempt, weight) in self.weightedAttempts(subject, during: periods)
@@ -51,9 +51,9 @@ extension RunMeasurements {
 
     func detectionTime(_ subject: MetricSelector) -> MetricReading {
         guard !self.outages.isEmpty else { return .unknown("no fault was injected") }
-        let after = Span(self.faultSpan.from, self.span.until)
-        let alarms = self.regions(subject).compactMap {
-            Availability.detectionTime(self.attempts(in: $0), in: after)
+        let after = HistoryInterval(self.faultSpan.from, self.span.until)
+        let alarms = self.selectedRegions(subject).compactMap {
+            AvailabilityAnalyzer.detectionTime(self.attempts(in: $0), in: after)
         }
         guard let first = alarms.min() else { return .unknown("clients saw no failures") }
         // With several faults, attribute the detection to the latest one.
@@ -61,18 +61,18 @@ extension RunMeasurements {
         return .known(first - min(first, cause))
     }
 
-    func latency(_ subject: MetricSelector) -> MetricReading {
+    func measureLatency(_ subject: MetricSelector) -> MetricReading {
         if let calls = self.probeCalls(for: subject) {
-            return Self.latency(subject.percentile, of: calls.map(\.wait))
+            return Self.latencyPercentile(subject.percentile, of: calls.map(\.latencySample))
         }
-        let waits: [(wait: Wait, weight: Double)] = self.weightedAttempts(subject, during: [self.span])
+        let waits: [(wait: LatencySample, weight: Double)] = self.weightedAttempts(subject, during: [self.span])
             .filter { subject.kind ?? $0.attempt.kind == $0.attempt.kind }
             .map { attempt, weight in
                 // A client that gave up knows only a lower bound.
                 let length = min(attempt.end, self.span.until) - attempt.start
                 return ((length, attempt.outcome != .none), weight)
             }
-            .sorted { Self.isShorter($0.wait, $1.wait) }
+            .sorted { Self.isLatency($0.wait, below: $1.wait) }
         guard var found = waits.last?.wait else { return .unknown("no such request was made") }
         // Counting from the slowest request keeps the maximum exact despite rounding.
         let total = waits.reduce(0) { $0 + $1.weight }
@@ -86,16 +86,16 @@ extension RunMeasurements {
             ? .known(found.length) : .atLeast(found.length, "requests got no response")
     }
 
-    typealias Wait = (length: HistoryTime, isOver: Bool)
+    typealias LatencySample = (length: HistoryTime, isOver: Bool)
 
     /// Orders waits by length; of two equal waits, the unfinished one is longer.
-    private static func isShorter(_ one: Wait, _ other: Wait) -> Bool {
+    private static func isLatency(_ one: LatencySample, below other: LatencySample) -> Bool {
         (one.length, one.isOver ? 0 : 1) < (other.length, other.isOver ? 0 : 1)
     }
 
     /// Returns a percentile, given in thousandths, or nil if there are no waits.
-    static func percentile(_ percentile: Int, of waits: [Wait]) -> Wait? {
-        let sorted = waits.sorted(by: self.isShorter)
+    static func percentile(_ percentile: Int, of waits: [LatencySample]) -> LatencySample? {
+        let sorted = waits.sorted(by: self.isLatency)
         return self.percentileIndex(percentile, of: sorted.count).map { sorted[$0] }
     }
 

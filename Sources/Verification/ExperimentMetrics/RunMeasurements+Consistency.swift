@@ -5,9 +5,9 @@ public import History
 public struct StaleStrongRead: Equatable, Sendable {
     public var key: String
     public var writer: RegionRank
-    public var write: Span
+    public var write: HistoryInterval
     public var reader: RegionRank
-    public var read: Span
+    public var read: HistoryInterval
 
     /// From the acknowledgement until the read began.
     public var gap: HistoryTime { self.read.from - self.write.until }
@@ -17,20 +17,20 @@ public struct StaleStrongRead: Equatable, Sendable {
 extension RunMeasurements {
     private static let noReadsReason = "no strongly consistent read succeeded"
 
-    private func isStrongRead(_ operation: Operation) -> Bool {
+    private func isStrongRead(_ operation: HistoryOperation) -> Bool {
         operation.kind == .get && operation.isConsistent && operation.outcome == .ok
             && operation.invokedAt >= self.span.from
     }
 
     public var strongReadCount: Int {
-        self.file.evidence.operations.count(where: self.isStrongRead)
+        self.history.evidence.operations.count(where: self.isStrongRead)
     }
 
     /// Counts the items that are not linearizable across regions.
     ///
     /// Without strong reads nearly every history passes, so zero is then inconclusive.
-    func anomalies() -> MetricReading {
-        let result = HistoryChecker.checkAcrossRegions(self.record.evidence, self.record.names)
+    func countNonLinearizableItems() -> MetricReading {
+        let result = HistoryChecker.checkAcrossRegions(self.rawHistory.evidence, names: self.rawHistory.names)
         if case .unknown(let why) = result.verdict { return .unknown(why) }
         guard result.violations > 0 || self.strongReadCount > 0 else {
             return .unknown(Self.noReadsReason)
@@ -48,11 +48,11 @@ extension RunMeasurements {
     /// Uses only client times, not version timestamps: the value read was acknowledged before the
     /// missed write began.
     public func staleStrongReads() -> [StaleStrongRead] {
-        (0..<self.file.keyCount).flatMap(self.staleStrongReads).sorted { $0.read.from < $1.read.from }
+        (0..<self.history.keyCount).flatMap(self.staleStrongReads).sorted { $0.read.from < $1.read.from }
     }
 
     private func staleStrongReads(of key: Int) -> [StaleStrongRead] {
-        let operations = self.file.operations[key].map(self.file.operation)
+        let operations = self.history.operations[key].map(self.history.operationAtRow)
         let possible = operations.filter { $0.kind.isWrite && [.ok, .open].contains($0.outcome) }
         let acknowledged = possible.filter { $0.outcome == .ok }
         // For each readable value, the latest completion of a write that could have produced it.
@@ -68,18 +68,18 @@ extension RunMeasurements {
                 .first { $0.returnedAt < read.invokedAt }
             return missed.map { write in
                 StaleStrongRead(
-                    key: self.names.display(key: read.key),
+                    key: self.names.displayName(key: read.key),
                     writer: write.region,
-                    write: Span(write.invokedAt, write.returnedAt),
+                    write: HistoryInterval(write.invokedAt, write.returnedAt),
                     reader: read.region,
-                    read: Span(read.invokedAt, read.returnedAt)
+                    read: HistoryInterval(read.invokedAt, read.returnedAt)
                 )
             }
         }
     }
 
     /// Whether no fault was active during or shortly before the span.
-    public func isFaultFree(_ span: Span) -> Bool {
+    public func isFaultFree(_ span: HistoryInterval) -> Bool {
         self.outages.allSatisfy { outage in
             span.until < outage.from
                 || outage.until.map { span.from > $0 + Self.recoveryGrace } ?? false
@@ -93,8 +93,8 @@ extension RunMeasurements {
         let served = self.attempts(in: region)
             .filter { $0.kind.isRead == isRead && $0.outcome == .served }
         let isFailoverRegion = served.allSatisfy { $0.end >= self.faultSpan.from }
-        let waits: [Wait] =
-            served.filter { isFailoverRegion || self.isFaultFree(Span($0.start, $0.end)) }
+        let waits: [LatencySample] =
+            served.filter { isFailoverRegion || self.isFaultFree(HistoryInterval($0.start, $0.end)) }
             .map { ($0.end - $0.start, true) }
         return Self.percentile(500, of: waits).map { .known($0.length) }
             ?? .unknown("no such request was served outside a fault")

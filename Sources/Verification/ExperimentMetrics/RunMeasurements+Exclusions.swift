@@ -6,12 +6,12 @@ extension RunMeasurements {
     private static let checkIntervalMin: HistoryTime = 190_000_000
 
     /// Returns a sentence on why the RTO ignores a kind of request; nil if it does not.
-    func exclusionReason(of source: Downtime.Source) -> String? {
+    func rtoExclusionReason(of source: Downtime.TrafficSource) -> String? {
         let all = self.attempts.prefix { $0.start <= self.observedUntil }
         let own = all.filter { $0.isRead == (source == .reads) }
         guard !self.isOpenLoop, !own.isEmpty, own.count < all.count else { return nil }
-        let before = Span(self.span.from, self.faultSpan.from)
-        let startupEnd = before.length < Baseline.lengthMin ? 0 : before.from + before.length / 2
+        let before = HistoryInterval(self.span.from, self.faultSpan.from)
+        let startupEnd = before.length < TrafficBaseline.lengthMin ? 0 : before.from + before.length / 2
         if own.allSatisfy({ $0.end <= startupEnd }) {
             return "The RTO ignores \(source.rawValue): the program sent them only at its start."
         }

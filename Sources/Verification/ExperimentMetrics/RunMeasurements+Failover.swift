@@ -30,7 +30,7 @@ public struct RouteChange: Equatable, Sendable {
 /// until the first redirected request, and recovery until clients are served.
 extension RunMeasurements {
     /// The time at which a phase ended, or the reason why it is unknown.
-    private typealias Milestone = MetricReading
+    private typealias FailoverMilestone = MetricReading
 
     func failoverTime(_ metric: ExperimentMetric) -> MetricReading {
         guard let routes = self.routes else { return .unknown("there was no global endpoint") }
@@ -50,7 +50,7 @@ extension RunMeasurements {
     }
 
     /// Returns the start of the fault and the end of each phase, in nondecreasing order.
-    private func failoverMilestones(_ changes: [RouteChange]) -> [Milestone] {
+    private func failoverMilestones(_ changes: [RouteChange]) -> [FailoverMilestone] {
         let first = { (kind: RouteChange.Kind, since: HistoryTime?) in
             changes.first { $0.kind == kind && $0.time >= since ?? .max }?.time
         }
@@ -61,31 +61,31 @@ extension RunMeasurements {
         let noticed = latest ?? first(.detected, 0)
         let redirected = first(.redirected, dnsChanged)
         // If health checks detected nothing, the operator acted on the clients' failures.
-        let alarm = Availability.detectionTime(self.attempts, in: Span(self.faultSpan.from, self.span.until))
+        let alarm = AvailabilityAnalyzer.detectionTime(self.attempts, in: HistoryInterval(self.faultSpan.from, self.span.until))
         let known = [noticed, alarm].compactMap { $0 }.first { $0 <= dnsChanged ?? .max }
         // The earliest fault that is still active started the failover.
         let detectedAt = known ?? dnsChanged ?? self.faultSpan.from
         let faults = self.outages.filter { $0.from <= detectedAt && detectedAt <= $0.until ?? .max }
-        let stayed = Milestone.unknown("DNS never pointed to another region")
+        let stayed = FailoverMilestone.unknown("DNS never pointed to another region")
         guard let began = faults.map(\.from).min() else {
-            let healed = Milestone.unknown("the fault ended before it was detected")
+            let healed = FailoverMilestone.unknown("the fault ended before it was detected")
             return Array(repeating: healed, count: 5)
         }
-        let faultSpan = Span(began, faults.map { $0.until ?? .max }.max() ?? .max)
+        let faultSpan = HistoryInterval(began, faults.map { $0.until ?? .max }.max() ?? .max)
         let unmoved = dnsChanged == nil ? stayed : .unknown("no request followed the DNS change")
         return [
             .known(began),
-            known.map(Milestone.known)
+            known.map(FailoverMilestone.known)
                 ?? .unknown("neither health checks nor clients detected the fault in time"),
-            dnsChanged.map(Milestone.known) ?? stayed,
-            redirected.map(Milestone.known) ?? unmoved,
+            dnsChanged.map(FailoverMilestone.known) ?? stayed,
+            redirected.map(FailoverMilestone.known) ?? unmoved,
             redirected.map { self.recoveryMilestone(after: $0, in: faultSpan) } ?? unmoved,
         ]
     }
 
     /// Returns when clients were served again, which must be before the heal to count as a
     /// failover.
-    private func recoveryMilestone(after redirected: HistoryTime, in faultSpan: Span) -> Milestone {
+    private func recoveryMilestone(after redirected: HistoryTime, in faultSpan: HistoryInterval) -> FailoverMilestone {
         guard redirected < faultSpan.until else {
             return .unknown("the fault ended before clients failed over")
         }

@@ -2,11 +2,11 @@ import Checkers
 public import History
 
 /// One part of a run, with what happened in it.
-public struct Phase: Sendable {
+public struct ExperimentPhase: Sendable {
     public enum Name: String, Sendable { case before, outage, failback, after }
 
     public var name: Name
-    public var span: Span
+    public var span: HistoryInterval
     /// The probe's calls that started in the phase, or else the DynamoDB requests.
     public var requests: Int
     public var failed: Int
@@ -26,7 +26,7 @@ extension RunMeasurements {
         guard let healedAt = self.healedAt else { return nil }
         var latest = healedAt
         let served = self.attempts.filter { $0.outcome == .served }
-        for region in Set(self.outages.flatMap(self.regions(in:))) {
+        for region in Set(self.outages.flatMap(self.affectedRegions(in:))) {
             let before = served.filter { $0.end < self.faultSpan.from }
             let hasWritten = before.contains { $0.region == region && !$0.kind.isRead }
             let usual = before.filter { !(hasWritten && $0.kind.isRead) }
@@ -34,7 +34,7 @@ extension RunMeasurements {
             guard ownCount > 0 else { continue }
             let later = served.filter { $0.end >= healedAt && !(hasWritten && $0.kind.isRead) }
             let share = Double(ownCount) / Double(usual.count)
-            guard let time = Self.returnTime(to: region, share: share, in: later) else {
+            guard let time = Self.trafficReturnTime(to: region, share: share, in: later) else {
                 return nil
             }
             latest = max(latest, time)
@@ -46,7 +46,7 @@ extension RunMeasurements {
     ///
     /// The search runs backward and ends at a second of absence. Retries that reach the region just
     /// after the heal therefore do not count as a return.
-    private static func returnTime(to region: RegionRank, share: Double, in served: [ClientAttempt])
+    private static func trafficReturnTime(to region: RegionRank, share: Double, in served: [ClientAttempt])
         -> HistoryTime?
     {
         // A difference of this many requests is taken to be more than chance.
@@ -66,7 +66,7 @@ extension RunMeasurements {
     }
 
     /// When clients had returned and recovered, and the writes around their return had replicated.
-    private func failbackEnd(healedAt: HistoryTime, _ downtime: [Span]) -> HistoryTime {
+    private func failbackEnd(healedAt: HistoryTime, downtime: [HistoryInterval]) -> HistoryTime {
         let back = self.failbackTime ?? healedAt
         let recovered = downtime.filter { $0.from <= back + Self.recoveryGrace }.map(\.until).max()
         let arrivals = self.arrivals.routes.flatMap { self.arrivals[$0] }
@@ -75,47 +75,47 @@ extension RunMeasurements {
     }
 
     /// The phases that the run reached, in order; none without a fault.
-    public func phases() -> [Phase] {
+    public func splitIntoPhases() -> [ExperimentPhase] {
         guard !self.outages.isEmpty else { return [] }
-        let downtime = self.downtimes().flatMap(\.periods)
-        var starts: [(name: Phase.Name, time: HistoryTime)] = [
+        let downtime = self.measureDowntimes().flatMap(\.periods)
+        var starts: [(name: ExperimentPhase.Name, time: HistoryTime)] = [
             (.before, self.span.from), (.outage, max(self.span.from, self.faultSpan.from)),
         ]
         if let healedAt = self.healedAt {
-            let settled = self.failbackEnd(healedAt: healedAt, downtime)
+            let settled = self.failbackEnd(healedAt: healedAt, downtime: downtime)
             starts +=
                 self.failbackTime == nil
                 ? [(.after, healedAt)] : [(.failback, healedAt), (.after, settled)]
         }
         let end = self.watchedSpan.until
         let spans = zip(starts, starts.dropFirst().map(\.time) + [end])
-            .map { (name: $0.name, span: Span($0.time, min($1, end))) }
+            .map { (name: $0.name, span: HistoryInterval($0.time, min($1, end))) }
             .filter { $0.span.length > 0 }
         let (losses, conflicts) = (self.lossTimes, self.conflictTimes)
-        let totals = (self.reading(of: MetricSelector(.lost)), self.reading(of: MetricSelector(.conflicts)))
+        let totals = (self.measureMetric(MetricSelector(.lost)), self.measureMetric(MetricSelector(.conflicts)))
         return spans.enumerated().map { index, phase in
             // The outer phases take all earlier and later times, so that the counts add up.
             let from = index == 0 ? 0 : phase.span.from
             let range = from..<(index == spans.count - 1 ? .max : phase.span.until)
             let requests = self.requests(startingIn: range)
-            return Phase(
+            return ExperimentPhase(
                 name: phase.name,
                 span: phase.span,
                 requests: requests.count,
                 failed: requests.count { !$0.isSuccess },
-                downtime: Self.coverage(of: phase.span, by: downtime),
-                medianLatency: Self.latency(500, of: requests.map(\.wait)),
-                latency99: Self.latency(990, of: requests.map(\.wait)),
+                downtime: Self.coveredDuration(of: phase.span, by: downtime),
+                medianLatency: Self.latencyPercentile(500, of: requests.map(\.wait)),
+                latency99: Self.latencyPercentile(990, of: requests.map(\.wait)),
                 lost: totals.0.replacingValue(UInt64(losses.count { range.contains($0) })),
                 conflicts: totals.1.replacingValue(UInt64(conflicts.count { range.contains($0) }))
             )
         }
     }
 
-    private func requests(startingIn range: Range<HistoryTime>) -> [(wait: Wait, isSuccess: Bool)] {
+    private func requests(startingIn range: Range<HistoryTime>) -> [(wait: LatencySample, isSuccess: Bool)] {
         if let probe = self.observation.probe {
             return probe.filter { range.contains($0.span.from) }
-                .map { ($0.wait, $0.outcome == .succeeded) }
+                .map { ($0.latencySample, $0.outcome == .succeeded) }
         }
         let end = self.watchedSpan.until
         return self.attempts.filter { range.contains($0.start) }.map {
@@ -124,10 +124,10 @@ extension RunMeasurements {
     }
 
     /// The time within a span that at least one of the periods covers.
-    private static func coverage(of span: Span, by periods: [Span]) -> HistoryTime {
+    private static func coveredDuration(of span: HistoryInterval, by periods: [HistoryInterval]) -> HistoryTime {
         var (total, covered): (HistoryTime, HistoryTime) = (0, span.from)
         for period in periods.sorted(by: { $0.from < $1.from }) {
-            let part = Span(max(period.from, covered), min(period.until, span.until))
+            let part = HistoryInterval(max(period.from, covered), min(period.until, span.until))
             total += part.length
             covered = max(covered, part.until)
         }
@@ -142,16 +142,16 @@ extension RunMeasurements {
     /// write without a winner is lost when its region fails.
     func lossTime(of write: LostWrite) -> HistoryTime {
         guard let winner = write.winner else { return max(write.acknowledgedAt, self.faultSpan.from) }
-        return self.firstWrite(of: write.key, in: winner.region, since: write.acknowledgedAt)
+        return self.firstWriteTime(of: write.key, in: winner.region, since: write.acknowledgedAt)
     }
 
     /// Returns `time` itself if the region made no later write.
-    private func firstWrite(of key: KeyName, in region: RegionRank, since time: HistoryTime)
+    private func firstWriteTime(of key: InternedKey, in region: RegionRank, since time: HistoryTime)
         -> HistoryTime
     {
-        let rows = self.file.operations[Int(key.number)]
-        let later = rows[rows.partitionPoint { self.file.operation($0).invokedAt < time }...]
-        return later.lazy.map(self.file.operation).first {
+        let rows = self.history.operations[Int(key.number)]
+        let later = rows[rows.partitionPoint { self.history.operationAtRow($0).invokedAt < time }...]
+        return later.lazy.map(self.history.operationAtRow).first {
             $0.kind.isWrite && $0.region == region && $0.outcome == .ok
         }?.returnedAt ?? time
     }
@@ -162,12 +162,12 @@ extension RunMeasurements {
 
     private var conflictTimes: [HistoryTime] {
         Dictionary(grouping: self.conflicts, by: \.key).flatMap { key, conflicts in
-            let writes = AcknowledgedWrites(Int(key.number), self.file).known
+            let writes = AcknowledgedWrites(Int(key.number), self.history).known
             let rows = Dictionary(writes.map { ($0.timestamp, $0.row) }) { first, _ in first }
             return conflicts.map { conflict -> HistoryTime in
                 guard let row = rows[conflict.loser] else { return conflict.detectedAt }
-                let time = min(self.file.operation(row).returnedAt, conflict.detectedAt)
-                return self.firstWrite(of: key, in: conflict.winner.region, since: time)
+                let time = min(self.history.operationAtRow(row).returnedAt, conflict.detectedAt)
+                return self.firstWriteTime(of: key, in: conflict.winner.region, since: time)
             }
         }
     }

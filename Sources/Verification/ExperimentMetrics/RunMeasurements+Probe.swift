@@ -20,7 +20,7 @@ extension RunMeasurements {
         return .known(UInt64(succeeded * 1_000_000 / counted.count))
     }
 
-    static func latency(_ percentile: Int, of waits: [Wait]) -> MetricReading {
+    static func latencyPercentile(_ percentile: Int, of waits: [LatencySample]) -> MetricReading {
         guard let wait = self.percentile(percentile, of: waits) else {
             return .unknown("no request was made")
         }
@@ -29,5 +29,5 @@ extension RunMeasurements {
 }
 
 extension ProbeCall {
-    var wait: RunMeasurements.Wait { (self.span.length, self.outcome != .timedOut) }
+    var latencySample: RunMeasurements.LatencySample { (self.span.length, self.outcome != .timedOut) }
 }

@@ -14,36 +14,36 @@ extension RunMeasurements {
     func recoveryPoint(_ subject: MetricSelector) -> MetricReading {
         let lost = Set(self.lost.map(\.write))
         return self.unreplicatedAtFailure(subject) { trace in
-            let operation = self.file.operation(trace.row)
-            return !self.file.isStrong(Int(operation.key.number))
+            let operation = self.history.operationAtRow(trace.row)
+            return !self.history.isStrongTable(key: Int(operation.key.number))
                 || operation.write.map(lost.contains) == true
         }
     }
 
     /// The longest period with failing requests; a lower bound if they are still failing.
-    func errorWindow(_ subject: MetricSelector) -> MetricReading {
+    func longestErrorWindow(_ subject: MetricSelector) -> MetricReading {
         guard !self.outages.isEmpty else { return .unknown("no fault was injected") }
         let longest = self.errorWindows(subject).map(\.length).max() ?? 0
         let total = MetricSelector(.unavailable, region: subject.region, isOverall: subject.region == nil)
-        return self.totalTime(total).replacingValue(longest)
+        return self.totalImpairedTime(total).replacingValue(longest)
     }
 
     /// The periods that end after the first fault, in the subject's region or over all requests.
-    func errorWindows(_ subject: MetricSelector) -> [Span] {
+    func errorWindows(_ subject: MetricSelector) -> [HistoryInterval] {
         let windows =
             subject.region == nil
-            ? self.windows(.unavailable, in: nil) : self.regions(subject).flatMap(self.windows(in:))
+            ? self.impairedPeriods(.unavailable, in: nil) : self.selectedRegions(subject).flatMap(self.downtimePeriods(in:))
         return windows.filter { $0.until > self.faultSpan.from }
     }
 
     /// The longest period of downtime.
     func recoveryTime(_ subject: MetricSelector) -> MetricReading {
         guard !self.outages.isEmpty else { return .unknown("no fault was injected") }
-        let downtimes = self.downtimes(subject)
-        guard let worst = downtimes.max(by: { $0.high < $1.high }) else {
+        let downtimes = self.measureDowntimes(subject)
+        guard let worst = downtimes.max(by: { $0.upperBound < $1.upperBound }) else {
             return .unknown(self.noRequestsReason(subject))
         }
-        let low = downtimes.map(\.low).max() ?? 0
+        let low = downtimes.map(\.lowerBound).max() ?? 0
         if let down = downtimes.first(where: \.isCertainlyDown) {
             // A client that has left a region does not show when that region recovered.
             guard subject.region == nil, self.observation.ending != .open else {
@@ -56,33 +56,33 @@ extension RunMeasurements {
             let why = "\(open.source.noun) were not seen to recover before the run ended"
             return .atLeast(low, open.inconclusiveReason.map { "\(why); \($0)" } ?? why)
         }
-        guard worst.high - low > max(Downtime.precision, worst.high / 10), let reason = worst.inconclusiveReason
-        else { return .known(downtimes.allSatisfy(\.periods.isEmpty) ? 0 : worst.high) }
-        return .between(low, worst.high, reason)
+        guard worst.upperBound - low > max(Downtime.precision, worst.upperBound / 10), let reason = worst.inconclusiveReason
+        else { return .known(downtimes.allSatisfy(\.periods.isEmpty) ? 0 : worst.upperBound) }
+        return .between(low, worst.upperBound, reason)
     }
 
     /// The downtime that decides the RTO: the probe's, or else that of the reads and the writes.
-    public func downtimes(_ subject: MetricSelector = MetricSelector(.rto)) -> [Downtime] {
+    public func measureDowntimes(_ subject: MetricSelector = MetricSelector(.rto)) -> [Downtime] {
         guard !self.outages.isEmpty else { return [] }
         guard let probe = self.probeCalls(for: subject) else {
-            return self.requestDowntimes(subject)
+            return self.readAndWriteDowntimes(subject)
         }
         guard probe.contains(where: { self.overlapsFault($0.span, andAfter: 0) }) else { return [] }
         return [Downtime(probe: probe, faults: FaultPeriods(self.outages))]
     }
 
-    private func requestDowntimes(_ subject: MetricSelector) -> [Downtime] {
-        let (regions, faults) = (self.regions(subject), FaultPeriods(self.outages))
+    private func readAndWriteDowntimes(_ subject: MetricSelector) -> [Downtime] {
+        let (regions, faults) = (self.selectedRegions(subject), FaultPeriods(self.outages))
         let attempts = self.attempts.filter {
             regions.contains($0.region) && $0.start <= self.observedUntil
         }
         let isMet = attempts.contains { self.overlapsFault($0, andAfter: 0) }
         guard isMet || subject.region == nil else { return [] }
-        return [Downtime.Source.reads, .writes].compactMap { source in
+        return [Downtime.TrafficSource.reads, .writes].compactMap { source in
             let own = attempts.filter { $0.isRead == (source == .reads) }
-            guard !own.isEmpty, self.exclusionReason(of: source) == nil else { return nil }
-            guard !self.isOpenLoop else { return Self.downtime(source, scheduled: own, faults) }
-            let program = ProgramDowntime(
+            guard !own.isEmpty, self.rtoExclusionReason(of: source) == nil else { return nil }
+            guard !self.isOpenLoop else { return Self.openLoopDowntime(source, scheduled: own, faults: faults) }
+            let program = ClientDowntimeEstimator(
                 source,
                 own,
                 faults: faults,
@@ -91,17 +91,17 @@ extension RunMeasurements {
             )
             return program.measure {
                 let windows = Set(own.map(\.region)).flatMap { region in
-                    self.service.windows(self.service.downIntervals(own.filter { $0.region == region }))
+                    self.availabilityAnalyzer.mergeMarkedIntervals(self.availabilityAnalyzer.downIntervals(own.filter { $0.region == region }))
                 }
-                return windows.compactMap(faults.clipped).map(\.length).max() ?? 0
+                return windows.compactMap(faults.partAfterFirstFault).map(\.length).max() ?? 0
             }
         }
     }
 
-    private static func downtime(
-        _ source: Downtime.Source,
+    private static func openLoopDowntime(
+        _ source: Downtime.TrafficSource,
         scheduled attempts: [ClientAttempt],
-        _ faults: FaultPeriods
+        faults: FaultPeriods
     ) -> Downtime {
         let failed = attempts.filter { !$0.isGood && $0.end > faults.start }
         let counts = Dictionary(failed.map { ($0.region, 1) }, uniquingKeysWith: +)
@@ -124,17 +124,17 @@ extension RunMeasurements {
     public var recoveryNotes: [String] {
         guard !self.outages.isEmpty else { return [] }
         guard self.observation.probe != nil else {
-            return [Downtime.Source.reads, .writes].compactMap(self.exclusionReason)
+            return [Downtime.TrafficSource.reads, .writes].compactMap(self.rtoExclusionReason)
         }
-        let probed = self.downtimes().map(\.high).max() ?? 0
-        return self.requestDowntimes(MetricSelector(.rto)).filter { $0.low > 2 * probed + Downtime.second }
+        let probed = self.measureDowntimes().map(\.upperBound).max() ?? 0
+        return self.readAndWriteDowntimes(MetricSelector(.rto)).filter { $0.lowerBound > 2 * probed + Downtime.second }
             .map {
-                "DynamoDB \($0.source.rawValue) were down for at least \($0.low / Downtime.second) "
+                "DynamoDB \($0.source.rawValue) were down for at least \($0.lowerBound / Downtime.second) "
                     + "s, much longer than the probe. Check that the probe depends on them."
             }
     }
 }
 
-extension Downtime.Source {
+extension Downtime.TrafficSource {
     fileprivate var noun: String { self == .probe ? "the probe's calls" : self.rawValue }
 }

@@ -9,16 +9,16 @@ extension RunMeasurements {
     private static let unusedRouteReason = "no write was replicated between those regions"
 
     /// Returns the selected routes that carried any write.
-    private func routes(_ subject: MetricSelector) -> [ReplicationRoute] {
-        self.arrivals.routes.filter { self.isSelected($0, by: subject) }
+    private func selectedRoutes(_ subject: MetricSelector) -> [ReplicationRoute] {
+        self.arrivals.routes.filter { self.isRouteSelected($0, by: subject) }
     }
 
-    private func isSelected(_ route: ReplicationRoute, by subject: MetricSelector) -> Bool {
+    private func isRouteSelected(_ route: ReplicationRoute, by subject: MetricSelector) -> Bool {
         let (from, to) = (self.names.regions[Int(route.from)], self.names.regions[Int(route.to)])
         return subject.region ?? from == from && subject.destination ?? to == to
     }
 
-    private func missingDataReading(_ routes: [ReplicationRoute]) -> MetricReading? {
+    private func unknownIfNoData(on routes: [ReplicationRoute]) -> MetricReading? {
         if let lack = self.noWritesReason { return .unknown(lack) }
         guard routes.isEmpty else { return nil }
         return .unknown(self.arrivals.routes.isEmpty ? Self.noGlobalTableReason : Self.unusedRouteReason)
@@ -26,8 +26,8 @@ extension RunMeasurements {
 
     /// The worst route's percentile.
     func replicationLag(_ subject: MetricSelector) -> MetricReading {
-        let routes = self.routes(subject)
-        if let lack = self.missingDataReading(routes) { return lack }
+        let routes = self.selectedRoutes(subject)
+        if let lack = self.unknownIfNoData(on: routes) { return lack }
         let waits = routes.compactMap { route in
             let spans = self.arrivals[route].filter { $0.arrived >= self.span.from }
                 .map { (length: min($0.arrived, self.span.until) - $0.acknowledged, isOver: $0.hasArrived) }
@@ -41,8 +41,8 @@ extension RunMeasurements {
     /// Returns the longest time that a corrupt write took to reach another region.
     func corruptionSpreadTime() -> MetricReading {
         let traces = self.arrivals.routes.flatMap { self.arrivals[$0] }.filter { trace in
-            let write = self.file.operation(trace.row).write
-            return write.map { self.names.display($0).hasPrefix(TableStepResults.corruptWritePrefix) } ?? false
+            let write = self.history.operationAtRow(trace.row).write
+            return write.map { self.names.displayName($0).hasPrefix(TableStepResults.corruptWritePrefix) } ?? false
         }
         guard let longest = traces.map({ min($0.arrived, self.span.until) - $0.acknowledged }).max()
         else { return .unknown("no corrupt write was made to a global table") }
@@ -50,23 +50,23 @@ extension RunMeasurements {
     }
 
     /// Returns the arrival time and replication lag of each write to one or all tables, by arrival.
-    public func latencies(from: String, to: String, table: String?)
+    public func replicationLatencies(from: String, to: String, table: String?)
         -> [(at: HistoryTime, took: HistoryTime)]
     {
-        let traces = self.routes(MetricSelector(.lag, region: from, destination: to))
+        let traces = self.selectedRoutes(MetricSelector(.lag, region: from, destination: to))
             .flatMap { self.arrivals[$0] }
         let name = table.map { Array($0.utf8) }
         return traces.filter { trace in
-            let key = self.file.operation(trace.row).key
-            return trace.hasArrived && (name == nil || name == self.names.tableBytes(of: key))
+            let key = self.history.operationAtRow(trace.row).key
+            return trace.hasArrived && (name == nil || name == self.names.tableNameBytes(of: key))
         }
         .map { (at: $0.arrived, took: $0.arrived - $0.acknowledged) }.sorted { $0.at < $1.at }
     }
 
     /// Returns the worst route's backlog when its source region failed, as an age or a count.
     func unreplicatedAtFailure(_ subject: MetricSelector, counting counts: (ReplicationTrace) -> Bool = { _ in true }) -> MetricReading {
-        let routes = self.routes(subject)
-        if let lack = self.missingDataReading(routes) { return lack }
+        let routes = self.selectedRoutes(subject)
+        if let lack = self.unknownIfNoData(on: routes) { return lack }
         guard !self.outages.isEmpty else { return .unknown("no fault was injected") }
         var worst: UInt64 = 0
         for route in routes {
@@ -77,14 +77,14 @@ extension RunMeasurements {
             }
         }
         // Until they arrive, these writes look like writes to a table deleted long ago.
-        let isStranded = self.arrivals.stranded.contains { self.isSelected($0, by: subject) }
+        let isStranded = self.arrivals.stranded.contains { self.isRouteSelected($0, by: subject) }
         return self.healedAt == nil && isStranded ? .atLeast(worst, Self.unreplicatedReason) : .known(worst)
     }
 
     /// Returns the start times of the faults that name a region, or of all faults if none names
     /// any.
     func failureTimes(of region: RegionRank) -> [HistoryTime] {
-        let named = self.outages.map(self.regions(in:))
+        let named = self.outages.map(self.affectedRegions(in:))
         let areAllWithout = named.allSatisfy(\.isEmpty)
         return zip(self.outages, named).filter { areAllWithout || $1.contains(region) }
             .map(\.0.from).sorted()
@@ -96,7 +96,7 @@ extension RunMeasurements {
             return .unknown("\(region) never came back")
         }
         guard let healedAt = self.healedAt else { return .unknown("a fault is still active") }
-        if let lack = self.missingDataReading(self.arrivals.routes) { return lack }
+        if let lack = self.unknownIfNoData(on: self.arrivals.routes) { return lack }
         var last = healedAt
         for route in self.arrivals.routes {
             for trace in self.arrivals[route] where trace.acknowledged <= healedAt {
@@ -112,16 +112,16 @@ extension RunMeasurements {
     /// The longest time that a region had some writes of a transaction and not all.
     func partialVisibilityTime() -> MetricReading {
         let routes = self.arrivals.routes
-        if let lack = self.missingDataReading(routes) { return lack }
+        if let lack = self.unknownIfNoData(on: routes) { return lack }
         var longest: HistoryTime?
         var isOver = true
         for route in routes {
-            var arrivals: [UInt32: Span] = [:]
+            var arrivals: [UInt32: HistoryInterval] = [:]
             for trace in self.arrivals[route] where trace.acknowledged >= self.span.from {
-                let number = self.file.operation(trace.row).transaction
+                let number = self.history.operationAtRow(trace.row).transaction
                 guard number != .max else { continue }
-                let known = arrivals[number] ?? Span(trace.arrived, trace.arrived)
-                let span = Span(min(known.from, trace.arrived), max(known.until, trace.arrived))
+                let known = arrivals[number] ?? HistoryInterval(trace.arrived, trace.arrived)
+                let span = HistoryInterval(min(known.from, trace.arrived), max(known.until, trace.arrived))
                 arrivals[number] = span
             }
             for span in arrivals.values where span.from != .max {

@@ -1,7 +1,7 @@
 /// The durations and results of table steps, which a history does not contain.
 public struct TableStepResults: Sendable {
     /// The table that clients use at the end, and the tables that it replaced.
-    public struct TableSwitch: Sendable {
+    public struct TableCutover: Sendable {
         public var table: String
         public var former: Set<String>
         /// The names of the writes that its items hold; nil until it has been read at the end.
@@ -17,7 +17,7 @@ public struct TableStepResults: Sendable {
     /// The prefix of the names of corrupt writes.
     public static let corruptWritePrefix = "spoilt#"
 
-    public var tableSwitch: TableSwitch?
+    public var tableSwitch: TableCutover?
     /// When the watched long timeout took effect.
     public var watched = MetricReading.unknown("no watch step completed")
     private var worst: [ExperimentMetric: UInt64] = [:]
@@ -25,7 +25,7 @@ public struct TableStepResults: Sendable {
     public init() {}
 
     /// Records a value, keeping the maximum for each metric.
-    public mutating func record(_ metric: ExperimentMetric, _ value: UInt64) {
+    public mutating func recordMetric(_ metric: ExperimentMetric, value: UInt64) {
         self.worst[metric] = max(self.worst[metric] ?? 0, value)
     }
 

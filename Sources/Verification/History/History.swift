@@ -1,19 +1,19 @@
 /// The client requests, responses and replica actions that are the checkers' only input.
 ///
-/// To record one, intern names with `names.key(_:table:)` and `names.write(_:)`, then append an
-/// `.invoke` event and its completion for each operation.
+/// To record one, intern names with `names.internKey(_:table:)` and `names.internWrite(_:)`, then
+/// append an `.invoke` event and its completion for each operation.
 ///
-/// Names of keys, writes, nodes and texts are interned in ``HistoryNames``, so an event is a small
-/// plain value. ``HistoryWriter`` and ``HistoryReader`` convert events to JSON lines and back.
-/// Events are in the order in which one observer saw them, and times never decrease.
+/// Names of keys, writes, nodes and texts are interned in ``HistoryStringTable``, so an event is a
+/// small plain value. ``HistoryWriter`` and ``HistoryReader`` convert events to JSON lines and
+/// back. Events are in the order in which one observer saw them, and times never decrease.
 public struct History: Sendable {
     public var header: HistoryHeader
-    public var names: HistoryNames
+    public var names: HistoryStringTable
     public var events: [HistoryEvent] = []
 
     public init(header: HistoryHeader) {
         self.header = header
-        self.names = HistoryNames(regions: header.regions)
+        self.names = HistoryStringTable(regions: header.regions)
     }
 
     public mutating func append(_ event: HistoryEvent) { self.events.append(event) }
@@ -34,13 +34,13 @@ public struct History: Sendable {
     /// The history as JSON lines.
     public func encoded() -> [UInt8] {
         var writer = HistoryWriter(header: self.header)
-        for event in self.events { writer.append(event, self.names) }
+        for event in self.events { writer.appendEvent(event, names: self.names) }
         return writer.takeBytes()
     }
 }
 
 /// The kind of process that recorded a history, which determines its clock.
-public enum HistoryHost: String, Sendable {
+public enum HistoryRecorderKind: String, Sendable {
     /// Times are virtual.
     case simulation
     /// Times come from the machine's monotonic clock.
@@ -52,7 +52,7 @@ public struct HistoryHeader: Equatable, Sendable {
     /// The only format there is.
     public static let format: UInt64 = 1
 
-    public var host: HistoryHost
+    public var host: HistoryRecorderKind
     public var seed: String?
     /// An identifier shared by all files of one recording.
     public var recording: String?
@@ -61,7 +61,7 @@ public struct HistoryHeader: Equatable, Sendable {
     public var regions: [String]
 
     public init(
-        host: HistoryHost,
+        host: HistoryRecorderKind,
         seed: String? = nil,
         recording: String? = nil,
         topology: String? = nil,

@@ -9,7 +9,7 @@ public struct HistoryCutoff: Sendable {
     /// Returns whether to keep the next event of a file.
     ///
     /// A page requested before the cutoff is kept completely.
-    public mutating func keeps(_ event: HistoryEvent) -> Bool {
+    public mutating func shouldKeep(_ event: HistoryEvent) -> Bool {
         switch event {
         case .invoke(let invocation): return invocation.time <= self.time
         case .ok(let completion): return completion.time <= self.time

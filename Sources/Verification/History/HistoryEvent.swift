@@ -23,17 +23,17 @@ public enum HistoryEvent: Equatable, Sendable {
     /// The case is indirect because it is large and rare.
     indirect case pageRequest(PageRequest)
     case row(PageRow)
-    case page(PageEnd)
+    case page(PageCompletion)
     /// A region got a table that it did not have.
     case table(TableCreationEvent)
     /// A region may have left a global table with its data.
     case disassociate(ReplicaDisassociation)
     /// One replica applied or skipped one version.
-    case apply(ApplyEvent)
+    case apply(ReplicaApplyEvent)
     /// A trigger's function received a change.
     case delivery(TriggerDeliveryEvent)
     /// One replica's final state of a key, after links were healed and backlogs drained.
-    case final(FinalState)
+    case final(FinalReplicaState)
     /// All earlier writes have reached every replica and every index.
     case settled(HistoryTime)
     /// A fault was injected.
@@ -66,9 +66,9 @@ public enum ObservedValue: Hashable, Sendable {
     /// There was no item.
     case nothing
     /// The item that this write made.
-    case write(WriteName)
+    case write(InternedWriteID)
 
-    public var name: WriteName? {
+    public var name: InternedWriteID? {
         if case .write(let name) = self { name } else { nil }
     }
 }
@@ -84,7 +84,7 @@ public enum OperationKind: String, CaseIterable, Sendable {
 public enum WriteCondition: Hashable, Sendable {
     case none
     /// The item is the one that this write made.
-    case previous(WriteName)
+    case previous(InternedWriteID)
     case exists(Bool)
 }
 
@@ -99,17 +99,17 @@ public enum UpdateEffect: String, CaseIterable, Sendable {
 /// The API call behind a write, which explains why the write was lost; checkers ignore it.
 public struct WriteRequest: Equatable, Sendable {
     /// The name of the operation, such as `UpdateItem`.
-    public var api: TextName
+    public var api: InternedString
     /// Expressions have their names resolved, and keep their value placeholders.
-    public var update: TextName?
-    public var condition: TextName?
+    public var update: InternedString?
+    public var condition: InternedString?
     public var effect: UpdateEffect?
     /// A hash of the written values; nil if repeating the write would change the item again.
     public var digest: UInt64?
     /// The item of a put, or the expression of an update with its values, shortened for people.
-    public var value: TextName?
+    public var value: InternedString?
 
-    public init(api: TextName) { self.api = api }
+    public init(api: InternedString) { self.api = api }
 }
 
 /// A request as a client sent it, or one part of a transaction.
@@ -120,9 +120,9 @@ public struct Invocation: Equatable, Sendable {
     public var id: UInt64
     public var time: HistoryTime
     public var client: UInt32
-    public var key: KeyName
+    public var key: InternedKey
     /// The write's own unique name; nil for reads.
-    public var write: WriteName?
+    public var write: InternedWriteID?
     public var condition: WriteCondition
     public var operation: OperationKind
     /// The region that received the request.
@@ -139,8 +139,8 @@ public struct Invocation: Equatable, Sendable {
         client: UInt32,
         region: RegionRank,
         operation: OperationKind,
-        key: KeyName,
-        write: WriteName? = nil,
+        key: InternedKey,
+        write: InternedWriteID? = nil,
         condition: WriteCondition = .none,
         isConsistent: Bool = false,
         transaction: UInt64? = nil,
@@ -192,11 +192,11 @@ public struct FailedOperation: Equatable, Sendable {
 
     public var id: UInt64
     public var time: HistoryTime
-    public var error: TextName
+    public var error: InternedString
     /// The item that the condition saw, if it was returned.
     public var previous: ObservedValue
 
-    public init(id: UInt64, error: TextName, previous: ObservedValue = .unknown, time: HistoryTime) {
+    public init(id: UInt64, error: InternedString, previous: ObservedValue = .unknown, time: HistoryTime) {
         self.id = id
         self.time = time
         self.error = error
@@ -208,9 +208,9 @@ public struct FailedOperation: Equatable, Sendable {
 public struct IndeterminateOperation: Equatable, Sendable {
     public var id: UInt64
     public var time: HistoryTime
-    public var error: TextName
+    public var error: InternedString
 
-    public init(id: UInt64, error: TextName, time: HistoryTime) {
+    public init(id: UInt64, error: InternedString, time: HistoryTime) {
         self.id = id
         self.time = time
         self.error = error
@@ -231,28 +231,28 @@ public struct AbandonedOperation: Equatable, Sendable {
 
 /// The creation of a table in a region, which replaces any earlier table of that name.
 public struct TableCreationEvent: Equatable, Sendable {
-    public var table: TableName
+    public var table: InternedTable
     public var region: RegionRank
     /// The source region of a new replica, or nil for a new table.
     public var origin: RegionRank?
     /// Whether the table begins with restored or imported items.
-    public var isLoaded: Bool
+    public var isPreloaded: Bool
     /// Whether this is a replica of an MRSC table.
     public var isStrong: Bool
     public var time: HistoryTime
 
     public init(
-        _ table: TableName,
+        _ table: InternedTable,
         in region: RegionRank,
         from origin: RegionRank? = nil,
-        isLoaded: Bool = false,
+        isPreloaded: Bool = false,
         isStrong: Bool = false,
         time: HistoryTime
     ) {
         self.table = table
         self.region = region
         self.origin = origin
-        self.isLoaded = isLoaded
+        self.isPreloaded = isPreloaded
         self.isStrong = isStrong
         self.time = time
     }
@@ -269,39 +269,39 @@ public enum ApplyDecision: String, CaseIterable, Sendable {
 }
 
 /// One replica's decision about one version, recorded in decision order.
-public struct ApplyEvent: Equatable, Sendable {
+public struct ReplicaApplyEvent: Equatable, Sendable {
     /// The position in the partition's log; a node that restarts goes on, or repeats.
     public var sequence: UInt64
     public var time: HistoryTime?
     public var timestamp: HistoryTimestamp
     /// The version it was compared with, if there was one and it is known.
-    public var against: HistoryTimestamp?
+    public var comparedWith: HistoryTimestamp?
     public var partition: UInt64
-    public var key: KeyName
+    public var key: InternedKey
     /// Unknown when the item carries no name.
     public var write: ObservedValue
-    public var node: NodeName
+    public var node: InternedNode
     public var region: RegionRank
     public var isDelete: Bool
     public var decision: ApplyDecision
 
     public init(
-        node: NodeName,
+        node: InternedNode,
         region: RegionRank,
         partition: UInt64,
         sequence: UInt64,
-        key: KeyName,
+        key: InternedKey,
         write: ObservedValue,
         isDelete: Bool = false,
         timestamp: HistoryTimestamp,
         decision: ApplyDecision,
-        against: HistoryTimestamp? = nil,
+        comparedWith: HistoryTimestamp? = nil,
         time: HistoryTime? = nil
     ) {
         self.sequence = sequence
         self.time = time
         self.timestamp = timestamp
-        self.against = against
+        self.comparedWith = comparedWith
         self.partition = partition
         self.key = key
         self.write = write
@@ -316,15 +316,15 @@ public struct ApplyEvent: Equatable, Sendable {
 public struct TriggerDeliveryEvent: Equatable, Sendable {
     public var time: HistoryTime
     public var timestamp: HistoryTimestamp
-    public var key: KeyName
+    public var key: InternedKey
     /// The node that called the function, and its region.
-    public var node: NodeName
+    public var node: InternedNode
     public var region: RegionRank
 
     public init(
         of timestamp: HistoryTimestamp,
-        key: KeyName,
-        node: NodeName,
+        key: InternedKey,
+        node: InternedNode,
         region: RegionRank,
         time: HistoryTime
     ) {
@@ -340,19 +340,19 @@ public struct TriggerDeliveryEvent: Equatable, Sendable {
 ///
 /// A replica that should hold the key but has neither item nor tombstone reports `.nothing` without
 /// a timestamp, so that the absence can be compared.
-public struct FinalState: Equatable, Sendable {
-    public var node: NodeName
+public struct FinalReplicaState: Equatable, Sendable {
+    public var node: InternedNode
     public var region: RegionRank
-    public var key: KeyName
+    public var key: InternedKey
     public var write: ObservedValue
     public var timestamp: HistoryTimestamp?
     /// A tombstone.
     public var isDelete: Bool
 
     public init(
-        node: NodeName,
+        node: InternedNode,
         region: RegionRank,
-        key: KeyName,
+        key: InternedKey,
         write: ObservedValue,
         timestamp: HistoryTimestamp?,
         isDelete: Bool = false
@@ -368,10 +368,10 @@ public struct FinalState: Equatable, Sendable {
 
 /// A human-readable message in a history.
 public struct HistoryNote: Equatable, Sendable {
-    public var text: TextName
+    public var text: InternedString
     public var time: HistoryTime?
 
-    public init(_ text: TextName, time: HistoryTime? = nil) {
+    public init(_ text: InternedString, time: HistoryTime? = nil) {
         self.text = text
         self.time = time
     }

@@ -1,40 +1,40 @@
 /// Lines of queries and scans.
 extension HistoryReader {
-    private static let relations = HistoryKeyword.all(of: RowRange.Relation.self)
+    private static let relations = HistoryKeyword.makeKeywords(for: SortKeyRangeCondition.Comparison.self)
 
-    mutating func pageRequest() throws(LineError) -> PageRequest {
-        let name = try self.table()
-        guard let order = self.optionalName(.order) else { throw self.missingFieldError(.order) }
+    mutating func readPageRequest() throws(HistoryLineError) -> PageRequest {
+        let name = try self.readTableName()
+        guard let order = self.internOptionalField(.order) else { throw self.missingFieldError(.order) }
         var request = PageRequest(
-            id: try self.number(.id),
-            client: try self.client(),
-            region: try self.region(),
+            id: try self.readNumber(.id),
+            client: try self.readClientID(),
+            region: try self.readRegion(),
             table: name,
-            order: order,
-            time: try self.requiredTime()
+            keyTypes: order,
+            time: try self.readRequiredTime()
         )
-        request.index = self.optionalName(.index)
-        request.prefix = self.optionalName(.prefix)
-        request.range = try self.rowRange()
+        request.index = self.internOptionalField(.index)
+        request.prefix = self.internOptionalField(.prefix)
+        request.range = try self.readSortKeyRange()
         if case .number(let number) = self.parser[.segment] {
-            request.segment = HistoryScanSegment(number, of: try self.number(.segments))
+            request.segment = HistoryScanSegment(number, of: try self.readNumber(.segments))
         }
-        request.filter = self.optionalName(.filter)
-        request.isPartial = self.flag(.partial)
-        request.isBackward = self.flag(.backward)
-        request.isConsistent = self.flag(.consistent)
+        request.filter = self.internOptionalField(.filter)
+        request.isPartial = self.readBool(.partial)
+        request.isBackward = self.readBool(.backward)
+        request.isConsistent = self.readBool(.consistent)
         if case .number(let limit) = self.parser[.limit] { request.limit = limit }
-        request.after = self.optionalName(.after)
+        request.after = self.internOptionalField(.after)
         return request
     }
 
-    private mutating func rowRange() throws(LineError) -> RowRange? {
+    private mutating func readSortKeyRange() throws(HistoryLineError) -> SortKeyRangeCondition? {
         guard case .name = self.parser[.where] else { return nil }
         let allowed = "<, <=, >, >=, between or begins"
-        let relation = try self.keyword(.where, among: Self.relations, allowed)
-        guard let from = self.optionalName(.from) else { throw self.missingFieldError(.from) }
-        let to = self.optionalName(.to)
+        let relation = try self.readKeyword(.where, among: Self.relations, allowed: allowed)
+        guard let from = self.internOptionalField(.from) else { throw self.missingFieldError(.from) }
+        let to = self.internOptionalField(.to)
         guard relation != .between || to != nil else { throw self.missingFieldError(.to) }
-        return RowRange(relation, from, to: to)
+        return SortKeyRangeCondition(relation, from, to: to)
     }
 }

@@ -9,7 +9,7 @@ public struct HistoryReader {
 
     /// Meaningful once the first line is read.
     public private(set) var header = HistoryHeader(host: .simulation, regions: [])
-    public internal(set) var names = HistoryNames(regions: [])
+    public internal(set) var names = HistoryStringTable(regions: [])
     /// The number of the line read last, from one.
     public private(set) var line = 0
     private var hasHeader = false
@@ -41,12 +41,12 @@ public struct HistoryReader {
         _ visit: (HistoryEvent, Int) throws(HistoryError) -> Void
     ) throws(HistoryError) {
         var start = 0
-        while let end = Self.newline(in: bytes, from: start) {
+        while let end = Self.findNewline(in: bytes, from: start) {
             if self.partial.isEmpty {
-                try self.read(bytes, start..<end, visit)
+                try self.readLine(in: bytes, range: start..<end, visit)
             } else {
                 self.partial.append(contentsOf: bytes[start..<end])
-                try self.readPartial(visit)
+                try self.readBufferedLine(visit)
             }
             start = end + 1
         }
@@ -60,21 +60,21 @@ public struct HistoryReader {
     public mutating func finish(
         _ visit: (HistoryEvent, Int) throws(HistoryError) -> Void
     ) throws(HistoryError) {
-        if !self.partial.isEmpty { try self.readPartial(visit) }
+        if !self.partial.isEmpty { try self.readBufferedLine(visit) }
         guard self.hasHeader else {
             throw HistoryError(line: 1, "expected the header of a history, found no line")
         }
     }
 
-    private mutating func readPartial(
+    private mutating func readBufferedLine(
         _ visit: (HistoryEvent, Int) throws(HistoryError) -> Void
     ) throws(HistoryError) {
         let line = self.partial
         self.partial.removeAll(keepingCapacity: true)
-        try self.read(line, 0..<line.count, visit)
+        try self.readLine(in: line, range: 0..<line.count, visit)
     }
 
-    private static func newline(in bytes: [UInt8], from start: Int) -> Int? {
+    private static func findNewline(in bytes: [UInt8], from start: Int) -> Int? {
         bytes.withUnsafeBufferPointer { bytes in
             var index = start
             while index < bytes.count {
@@ -85,9 +85,9 @@ public struct HistoryReader {
         }
     }
 
-    private mutating func read(
-        _ bytes: [UInt8],
-        _ range: Range<Int>,
+    private mutating func readLine(
+        in bytes: [UInt8],
+        range: Range<Int>,
         _ visit: (HistoryEvent, Int) throws(HistoryError) -> Void
     ) throws(HistoryError) {
         self.line += 1
@@ -95,8 +95,8 @@ public struct HistoryReader {
             throw HistoryError(line: self.line, "longer than \(Self.lineBytesMax) bytes")
         }
         let event: HistoryEvent?
-        do throws(LineError) {
-            event = try self.event(bytes, range)
+        do throws(HistoryLineError) {
+            event = try self.parseLine(in: bytes, range: range)
         } catch {
             throw HistoryError(line: self.line, error.message)
         }
@@ -104,71 +104,71 @@ public struct HistoryReader {
     }
 
     /// Parses a line, returning nil for the header or an empty line.
-    private mutating func event(
-        _ bytes: [UInt8],
-        _ range: Range<Int>
-    ) throws(LineError) -> HistoryEvent? {
+    private mutating func parseLine(
+        in bytes: [UInt8],
+        range: Range<Int>
+    ) throws(HistoryLineError) -> HistoryEvent? {
         let isEmpty = bytes[range].allSatisfy { $0 == 0x20 || $0 == 0x09 || $0 == 0x0D }
         guard !isEmpty else { return nil }
-        try bytes.withUnsafeBufferPointer { (bytes) throws(LineError) in
+        try bytes.withUnsafeBufferPointer { (bytes) throws(HistoryLineError) in
             try self.parser.parse(
                 UnsafeRawBufferPointer(UnsafeBufferPointer(rebasing: bytes[range]))
             )
         }
-        let type = self.parser.text[try self.range(.type)]
+        let type = self.parser.text[try self.byteRange(of: .type)]
         guard self.hasHeader else {
             try self.readHeader(type)
             return nil
         }
-        return try self.event(type: type)
+        return try self.readEvent(type: type)
     }
 
     // MARK: Lines
 
-    private mutating func readHeader(_ type: ArraySlice<UInt8>) throws(LineError) {
+    private mutating func readHeader(_ type: ArraySlice<UInt8>) throws(HistoryLineError) {
         guard type.elementsEqual("history".utf8) else {
-            throw LineError("expected the header of a history, {\"type\":\"history\",…}")
+            throw HistoryLineError("expected the header of a history, {\"type\":\"history\",…}")
         }
-        let format = try self.number(.format)
+        let format = try self.readNumber(.format)
         guard format == HistoryHeader.format else {
-            throw LineError("format \(format) is unknown; this program reads 1")
+            throw HistoryLineError("format \(format) is unknown; this program reads 1")
         }
-        let host = String(decoding: self.parser.text[try self.range(.host)], as: UTF8.self)
-        guard let host = HistoryHost(rawValue: host) else {
-            throw LineError("\"host\" must be \"simulation\" or \"gateway\", not \"\(host)\"")
+        let host = String(decoding: self.parser.text[try self.byteRange(of: .host)], as: UTF8.self)
+        guard let host = HistoryRecorderKind(rawValue: host) else {
+            throw HistoryLineError("\"host\" must be \"simulation\" or \"gateway\", not \"\(host)\"")
         }
         guard self.parser[.regions] == .names else {
-            throw LineError("\"regions\" is missing: list the region names in rank order")
+            throw HistoryLineError("\"regions\" is missing: list the region names in rank order")
         }
         let ranges = self.parser.list
-        guard ranges.count <= 256 else { throw LineError("more than 256 regions") }
+        guard ranges.count <= 256 else { throw HistoryLineError("more than 256 regions") }
         var regions: [String] = []
         for range in ranges {
             let name = Array(self.parser.text[range])
             guard !self.regions.contains(name) else {
-                throw LineError("a region appears twice in \"regions\"")
+                throw HistoryLineError("a region appears twice in \"regions\"")
             }
             self.regions.append(name)
             regions.append(String(decoding: name, as: UTF8.self))
         }
         self.header = HistoryHeader(
             host: host,
-            seed: self.optionalText(.seed),
-            recording: self.optionalText(.recording),
-            topology: self.optionalText(.topology),
+            seed: self.readOptionalString(.seed),
+            recording: self.readOptionalString(.recording),
+            topology: self.readOptionalString(.topology),
             regions: regions
         )
         if let expected {
             guard expected.regions == regions else {
-                throw LineError("\"regions\" differ from those of the first file")
+                throw HistoryLineError("\"regions\" differ from those of the first file")
             }
             guard self.header.isSameRecording(as: expected) else {
-                throw LineError(
+                throw HistoryLineError(
                     "this file and the first are from different recordings; check them separately"
                 )
             }
         } else {
-            self.names = HistoryNames(regions: regions)
+            self.names = HistoryStringTable(regions: regions)
         }
         self.hasHeader = true
     }
@@ -178,204 +178,204 @@ public struct HistoryReader {
         case settled, fault, heal, note, disassociate
     }
 
-    private mutating func event(type text: ArraySlice<UInt8>) throws(LineError) -> HistoryEvent {
+    private mutating func readEvent(type text: ArraySlice<UInt8>) throws(HistoryLineError) -> HistoryEvent {
         guard let type = Self.types.first(where: { $0.bytes.elementsEqual(text) })?.value else {
             let word = String(decoding: text, as: UTF8.self)
-            if word == "history" { throw LineError("a second header") }
+            if word == "history" { throw HistoryLineError("a second header") }
             let known = LineType.allCases.map(\.rawValue).joined(separator: ", ")
-            throw LineError("unknown type \"\(word)\"; types are \(known)")
+            throw HistoryLineError("unknown type \"\(word)\"; types are \(known)")
         }
         switch type {
-        case .invoke: return .invoke(try self.invocation())
-        case .ok: return .ok(try self.completion())
+        case .invoke: return .invoke(try self.readInvocation())
+        case .ok: return .ok(try self.readCompletion())
         case .fail:
             return .fail(
                 FailedOperation(
-                    id: try self.number(.id),
-                    error: self.textName(.error),
-                    previous: self.observed(.previous),
-                    time: try self.requiredTime()
+                    id: try self.readNumber(.id),
+                    error: self.internField(.error),
+                    previous: self.readObservedValue(.previous),
+                    time: try self.readRequiredTime()
                 )
             )
         case .info:
-            let (id, error) = (try self.number(.id), self.textName(.error))
-            return .info(IndeterminateOperation(id: id, error: error, time: try self.requiredTime()))
-        case .unheard: return .responseDropped(try self.abandonedOperation())
-        case .left: return .abandoned(try self.abandonedOperation())
-        case .ask: return .pageRequest(try self.pageRequest())
+            let (id, error) = (try self.readNumber(.id), self.internField(.error))
+            return .info(IndeterminateOperation(id: id, error: error, time: try self.readRequiredTime()))
+        case .unheard: return .responseDropped(try self.readAbandonedOperation())
+        case .left: return .abandoned(try self.readAbandonedOperation())
+        case .ask: return .pageRequest(try self.readPageRequest())
         case .row:
             return .row(
                 PageRow(
-                    id: try self.number(.id),
-                    key: try self.key(),
-                    write: self.observed(.write),
-                    indexKey: self.optionalName(.place)
+                    id: try self.readNumber(.id),
+                    key: try self.readKey(),
+                    write: self.readObservedValue(.write),
+                    indexKey: self.internOptionalField(.place)
                 )
             )
         case .page:
-            let (id, last) = (try self.number(.id), self.optionalName(.last))
-            return .page(PageEnd(id: id, last: last, time: try self.requiredTime()))
-        case .settled: return .settled(try self.requiredTime())
+            let (id, last) = (try self.readNumber(.id), self.internOptionalField(.last))
+            return .page(PageCompletion(id: id, last: last, time: try self.readRequiredTime()))
+        case .settled: return .settled(try self.readRequiredTime())
         case .table:
-            let name = try self.table()
-            let region = try self.region()
+            let name = try self.readTableName()
+            let region = try self.readRegion()
             var origin: RegionRank?
-            if case .name = self.parser[.from] { origin = try self.region(.from) }
-            var creation = TableCreationEvent(name, in: region, from: origin, time: try self.requiredTime())
-            creation.isLoaded = self.flag(.loaded)
-            creation.isStrong = self.flag(.strong)
+            if case .name = self.parser[.from] { origin = try self.readRegion(.from) }
+            var creation = TableCreationEvent(name, in: region, from: origin, time: try self.readRequiredTime())
+            creation.isPreloaded = self.readBool(.loaded)
+            creation.isStrong = self.readBool(.strong)
             return .table(creation)
         case .disassociate:
-            let (name, region) = (try self.table(), try self.region())
-            return .disassociate(.init(name, in: region, time: try self.requiredTime()))
-        case .apply: return .apply(try self.applyEvent())
-        case .delivery: return .delivery(try self.delivery())
-        case .final: return .final(try self.finalState())
-        case .fault: return .fault(HistoryNote(self.textName(.text), time: self.time))
-        case .heal: return .heal(HistoryNote(self.textName(.text), time: self.time))
-        case .note: return .note(HistoryNote(self.textName(.text), time: self.time))
+            let (name, region) = (try self.readTableName(), try self.readRegion())
+            return .disassociate(.init(name, in: region, time: try self.readRequiredTime()))
+        case .apply: return .apply(try self.readApplyEvent())
+        case .delivery: return .delivery(try self.readTriggerDelivery())
+        case .final: return .final(try self.readFinalState())
+        case .fault: return .fault(HistoryNote(self.internField(.text), time: self.time))
+        case .heal: return .heal(HistoryNote(self.internField(.text), time: self.time))
+        case .note: return .note(HistoryNote(self.internField(.text), time: self.time))
         }
     }
 
-    private func abandonedOperation() throws(LineError) -> AbandonedOperation {
-        AbandonedOperation(id: try self.number(.id), time: try self.requiredTime())
+    private func readAbandonedOperation() throws(HistoryLineError) -> AbandonedOperation {
+        AbandonedOperation(id: try self.readNumber(.id), time: try self.readRequiredTime())
     }
 
-    private mutating func completion() throws(LineError) -> Completion {
+    private mutating func readCompletion() throws(HistoryLineError) -> Completion {
         Completion(
-            id: try self.number(.id),
-            write: self.observed(.write),
-            previous: self.observed(.previous),
-            timestamp: try self.timestamp(.stamp),
-            time: try self.requiredTime()
+            id: try self.readNumber(.id),
+            write: self.readObservedValue(.write),
+            previous: self.readObservedValue(.previous),
+            timestamp: try self.readTimestamp(.stamp),
+            time: try self.readRequiredTime()
         )
     }
 
-    private static let types = HistoryKeyword.all(of: LineType.self)
-    private static let operations = HistoryKeyword.all(of: OperationKind.self)
-    private static let effects = HistoryKeyword.all(of: UpdateEffect.self)
-    private static let decisions = HistoryKeyword.all(of: ApplyDecision.self)
+    private static let types = HistoryKeyword.makeKeywords(for: LineType.self)
+    private static let operations = HistoryKeyword.makeKeywords(for: OperationKind.self)
+    private static let effects = HistoryKeyword.makeKeywords(for: UpdateEffect.self)
+    private static let decisions = HistoryKeyword.makeKeywords(for: ApplyDecision.self)
 
-    private mutating func invocation() throws(LineError) -> Invocation {
+    private mutating func readInvocation() throws(HistoryLineError) -> Invocation {
         let allowed = "put, update, delete or get"
-        let operation = try self.keyword(.operation, among: Self.operations, allowed)
-        var write: WriteName?
+        let operation = try self.readKeyword(.operation, among: Self.operations, allowed: allowed)
+        var write: InternedWriteID?
         if operation.isWrite {
-            guard case .write(let name) = self.observed(.write) else {
-                throw LineError("\"write\" is missing: a write needs a unique name")
+            guard case .write(let name) = self.readObservedValue(.write) else {
+                throw HistoryLineError("\"write\" is missing: a write needs a unique name")
             }
             write = name
         }
         var transaction: UInt64?
         if case .number(let first) = self.parser[.transaction] { transaction = first }
         var invocation = Invocation(
-            id: try self.number(.id),
-            client: try self.client(),
-            region: try self.region(),
+            id: try self.readNumber(.id),
+            client: try self.readClientID(),
+            region: try self.readRegion(),
             operation: operation,
-            key: try self.key(),
+            key: try self.readKey(),
             write: write,
-            condition: self.condition(),
-            isConsistent: self.flag(.consistent),
+            condition: self.readCondition(),
+            isConsistent: self.readBool(.consistent),
             transaction: transaction,
-            time: try self.requiredTime()
+            time: try self.readRequiredTime()
         )
-        invocation.request = try self.writeRequest()
+        invocation.request = try self.readWriteRequest()
         return invocation
     }
 
-    private mutating func writeRequest() throws(LineError) -> WriteRequest? {
-        guard let api = self.optionalName(.api) else { return nil }
+    private mutating func readWriteRequest() throws(HistoryLineError) -> WriteRequest? {
+        guard let api = self.internOptionalField(.api) else { return nil }
         var request = WriteRequest(api: api)
-        request.update = self.optionalName(.updateExpression)
-        request.condition = self.optionalName(.conditionExpression)
+        request.update = self.internOptionalField(.updateExpression)
+        request.condition = self.internOptionalField(.conditionExpression)
         if case .name = self.parser[.effect] {
-            request.effect = try self.keyword(.effect, among: Self.effects, "increment or append")
+            request.effect = try self.readKeyword(.effect, among: Self.effects, allowed: "increment or append")
         }
         if case .number(let digest) = self.parser[.digest] { request.digest = digest }
-        request.value = self.optionalName(.value)
+        request.value = self.internOptionalField(.value)
         return request
     }
 
-    private mutating func applyEvent() throws(LineError) -> ApplyEvent {
-        let decision = try self.keyword(.decision, among: Self.decisions, "applied, older or same")
-        guard let timestamp = try self.timestamp(.stamp) else { throw self.missingFieldError(.stamp) }
-        return ApplyEvent(
-            node: try self.node(),
-            region: try self.region(),
-            partition: try self.number(.partition),
-            sequence: try self.number(.sequence),
-            key: try self.key(),
-            write: self.observed(.write),
-            isDelete: self.flag(.delete),
+    private mutating func readApplyEvent() throws(HistoryLineError) -> ReplicaApplyEvent {
+        let decision = try self.readKeyword(.decision, among: Self.decisions, allowed: "applied, older or same")
+        guard let timestamp = try self.readTimestamp(.stamp) else { throw self.missingFieldError(.stamp) }
+        return ReplicaApplyEvent(
+            node: try self.readNodeName(),
+            region: try self.readRegion(),
+            partition: try self.readNumber(.partition),
+            sequence: try self.readNumber(.sequence),
+            key: try self.readKey(),
+            write: self.readObservedValue(.write),
+            isDelete: self.readBool(.delete),
             timestamp: timestamp,
             decision: decision,
-            against: try self.timestamp(.against),
+            comparedWith: try self.readTimestamp(.against),
             time: self.time
         )
     }
 
-    private mutating func delivery() throws(LineError) -> TriggerDeliveryEvent {
-        guard let timestamp = try self.timestamp(.stamp) else { throw self.missingFieldError(.stamp) }
+    private mutating func readTriggerDelivery() throws(HistoryLineError) -> TriggerDeliveryEvent {
+        guard let timestamp = try self.readTimestamp(.stamp) else { throw self.missingFieldError(.stamp) }
         return TriggerDeliveryEvent(
             of: timestamp,
-            key: try self.key(),
-            node: try self.node(),
-            region: try self.region(),
-            time: try self.requiredTime()
+            key: try self.readKey(),
+            node: try self.readNodeName(),
+            region: try self.readRegion(),
+            time: try self.readRequiredTime()
         )
     }
 
-    private mutating func finalState() throws(LineError) -> FinalState {
-        FinalState(
-            node: try self.node(),
-            region: try self.region(),
-            key: try self.key(),
-            write: self.observed(.write),
-            timestamp: try self.timestamp(.stamp),
-            isDelete: self.flag(.delete)
+    private mutating func readFinalState() throws(HistoryLineError) -> FinalReplicaState {
+        FinalReplicaState(
+            node: try self.readNodeName(),
+            region: try self.readRegion(),
+            key: try self.readKey(),
+            write: self.readObservedValue(.write),
+            timestamp: try self.readTimestamp(.stamp),
+            isDelete: self.readBool(.delete)
         )
     }
 
     // MARK: Fields
 
-    func missingFieldError(_ field: HistoryField) -> LineError {
-        LineError("\(field.label) is missing")
+    func missingFieldError(_ field: HistoryField) -> HistoryLineError {
+        HistoryLineError("\(field.label) is missing")
     }
 
-    func range(_ field: HistoryField) throws(LineError) -> Range<Int> {
+    func byteRange(of field: HistoryField) throws(HistoryLineError) -> Range<Int> {
         guard case .name(let range) = self.parser[field] else { throw self.missingFieldError(field) }
         return range
     }
 
     /// Parses a field that must hold one of the known keywords.
-    func keyword<Value>(
+    func readKeyword<Value>(
         _ field: HistoryField,
         among known: [HistoryKeyword<Value>],
-        _ allowed: String
-    ) throws(LineError) -> Value {
-        let text = self.parser.text[try self.range(field)]
+        allowed: String
+    ) throws(HistoryLineError) -> Value {
+        let text = self.parser.text[try self.byteRange(of: field)]
         if let word = known.first(where: { $0.bytes.elementsEqual(text) }) { return word.value }
         let word = String(decoding: text, as: UTF8.self)
-        throw LineError("\(field.label) must be \(allowed), not \"\(word)\"")
+        throw HistoryLineError("\(field.label) must be \(allowed), not \"\(word)\"")
     }
 
-    private func optionalText(_ field: HistoryField) -> String? {
+    private func readOptionalString(_ field: HistoryField) -> String? {
         guard case .name(let range) = self.parser[field] else { return nil }
         return String(decoding: self.parser.text[range], as: UTF8.self)
     }
 
-    func number(_ field: HistoryField) throws(LineError) -> UInt64 {
+    func readNumber(_ field: HistoryField) throws(HistoryLineError) -> UInt64 {
         guard case .number(let number) = self.parser[field] else { throw self.missingFieldError(field) }
         return number
     }
 
-    func flag(_ field: HistoryField) -> Bool { self.parser[field] == .flag(true) }
+    func readBool(_ field: HistoryField) -> Bool { self.parser[field] == .flag(true) }
 
-    private func timestamp(_ field: HistoryField) throws(LineError) -> HistoryTimestamp? {
+    private func readTimestamp(_ field: HistoryField) throws(HistoryLineError) -> HistoryTimestamp? {
         guard case .timestamp(let timestamp) = self.parser[field] else { return nil }
         guard Int(timestamp.region) < self.header.regions.count else {
-            throw LineError(
+            throw HistoryLineError(
                 "\(field.label) refers to region \(timestamp.region), which is not in the header"
             )
         }
@@ -388,87 +388,87 @@ public struct HistoryReader {
         return nil
     }
 
-    func requiredTime() throws(LineError) -> HistoryTime {
+    func readRequiredTime() throws(HistoryLineError) -> HistoryTime {
         guard let time = self.time else {
-            throw LineError("\"virtual\" or \"monotonic\" is missing")
+            throw HistoryLineError("\"virtual\" or \"monotonic\" is missing")
         }
         return time
     }
 
-    mutating func table() throws(LineError) -> TableName {
-        let table = try self.range(.table)
+    mutating func readTableName() throws(HistoryLineError) -> InternedTable {
+        let table = try self.byteRange(of: .table)
         return self.parser.text.withUnsafeBytes { text in
-            self.names.table(UnsafeRawBufferPointer(rebasing: text[table]))
+            self.names.internTable(UnsafeRawBufferPointer(rebasing: text[table]))
         }
     }
 
-    func region(_ field: HistoryField = .region) throws(LineError) -> RegionRank {
-        let name = self.parser.text[try self.range(field)]
+    func readRegion(_ field: HistoryField = .region) throws(HistoryLineError) -> RegionRank {
+        let name = self.parser.text[try self.byteRange(of: field)]
         guard let rank = self.regions.firstIndex(where: { $0.elementsEqual(name) }) else {
-            throw LineError("the header has no region \"\(String(decoding: name, as: UTF8.self))\"")
+            throw HistoryLineError("the header has no region \"\(String(decoding: name, as: UTF8.self))\"")
         }
         return RegionRank(rank)
     }
 
-    private mutating func key() throws(LineError) -> KeyName {
-        let table = try self.range(.table)
-        let key = try self.range(.key)
+    private mutating func readKey() throws(HistoryLineError) -> InternedKey {
+        let table = try self.byteRange(of: .table)
+        let key = try self.byteRange(of: .key)
         return self.parser.text.withUnsafeBytes { text in
-            self.names.key(
+            self.names.internKey(
                 UnsafeRawBufferPointer(rebasing: text[key]),
                 table: UnsafeRawBufferPointer(rebasing: text[table])
             )
         }
     }
 
-    private mutating func node() throws(LineError) -> NodeName {
-        let range = try self.range(.node)
+    private mutating func readNodeName() throws(HistoryLineError) -> InternedNode {
+        let range = try self.byteRange(of: .node)
         return self.parser.text.withUnsafeBytes { text in
-            self.names.node(UnsafeRawBufferPointer(rebasing: text[range]))
+            self.names.internNode(UnsafeRawBufferPointer(rebasing: text[range]))
         }
     }
 
-    private mutating func observed(_ field: HistoryField) -> ObservedValue {
+    private mutating func readObservedValue(_ field: HistoryField) -> ObservedValue {
         switch self.parser[field] {
         case .null: .nothing
-        case .name(let range): .write(self.writeName(range))
+        case .name(let range): .write(self.internWriteID(range))
         case .absent, .number, .flag, .names, .timestamp, .previous, .exists: .unknown
         }
     }
 
-    private mutating func writeName(_ range: Range<Int>) -> WriteName {
+    private mutating func internWriteID(_ range: Range<Int>) -> InternedWriteID {
         self.parser.text.withUnsafeBytes { text in
-            self.names.write(UnsafeRawBufferPointer(rebasing: text[range]))
+            self.names.internWrite(UnsafeRawBufferPointer(rebasing: text[range]))
         }
     }
 
-    private mutating func condition() -> WriteCondition {
+    private mutating func readCondition() -> WriteCondition {
         switch self.parser[.condition] {
-        case .previous(let range): .previous(self.writeName(range))
+        case .previous(let range): .previous(self.internWriteID(range))
         case .exists(let exists): .exists(exists)
         case .absent, .null, .number, .flag, .name, .names, .timestamp: .none
         }
     }
 
-    func client() throws(LineError) -> UInt32 {
-        let number = try self.number(.client)
+    func readClientID() throws(HistoryLineError) -> UInt32 {
+        let number = try self.readNumber(.client)
         guard let client = UInt32(exactly: number) else {
-            throw LineError("\"client\" must be below 2^32, not \(number)")
+            throw HistoryLineError("\"client\" must be below 2^32, not \(number)")
         }
         return client
     }
 
     /// Interns a field's text, or returns nil if the field is absent.
-    mutating func optionalName(_ field: HistoryField) -> TextName? {
+    mutating func internOptionalField(_ field: HistoryField) -> InternedString? {
         guard case .name = self.parser[field] else { return nil }
-        return self.textName(field)
+        return self.internField(field)
     }
 
     /// Interns a field's text, or the empty string if the field is absent.
-    private mutating func textName(_ field: HistoryField) -> TextName {
-        guard case .name(let range) = self.parser[field] else { return self.names.text("") }
+    private mutating func internField(_ field: HistoryField) -> InternedString {
+        guard case .name(let range) = self.parser[field] else { return self.names.internString("") }
         return self.parser.text.withUnsafeBytes { text in
-            self.names.text(UnsafeRawBufferPointer(rebasing: text[range]))
+            self.names.internString(UnsafeRawBufferPointer(rebasing: text[range]))
         }
     }
 }
@@ -478,7 +478,7 @@ struct HistoryKeyword<Value: RawRepresentable<String> & CaseIterable & Sendable>
     let bytes: [UInt8]
     let value: Value
 
-    static func all(of type: Value.Type) -> [Self] {
+    static func makeKeywords(for type: Value.Type) -> [Self] {
         type.allCases.map { Self(bytes: Array($0.rawValue.utf8), value: $0) }
     }
 }

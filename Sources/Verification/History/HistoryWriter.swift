@@ -1,11 +1,8 @@
-/// Events as JSON lines, into a buffer that the host empties when it likes.
+/// Writes events as JSON lines into a buffer, which the host drains with ``takeBytes()``.
 ///
-///     var writer = HistoryWriter(header: header)       // its first line is the header
-///     writer.append(event, names)
-///     file.write(writer.take())
-///
-/// Names hold any bytes: those that are no UTF-8 are written as `\udc80`…`\udcff`, one per byte
-/// (Python's `surrogateescape`, PEP 383), so that the file is JSON and nothing is lost.
+/// The first line is the header. Names may hold any bytes. Those that are not UTF-8 are written as
+/// `\udc80`…`\udcff`, one per byte (Python's `surrogateescape`, PEP 383), so that the file is valid
+/// JSON and nothing is lost.
 public struct HistoryWriter: Sendable {
     private var bytes: [UInt8] = []
     private let clock: StaticString
@@ -41,83 +38,83 @@ public struct HistoryWriter: Sendable {
         return taken
     }
 
-    public mutating func append(_ event: HistoryEvent, _ names: HistoryNames) {
+    public mutating func appendEvent(_ event: HistoryEvent, names: HistoryStringTable) {
         switch event {
-        case .invoke(let invocation): self.append(invocation, names)
-        case .ok(let completion): self.append(completion, names)
+        case .invoke(let invocation): self.appendInvocation(invocation, names: names)
+        case .ok(let completion): self.appendCompletion(completion, names: names)
         case .fail(let rejection):
             self.appendRaw("{\"type\":\"fail\"")
             self.appendField("id", rejection.id)
-            self.appendField("error", text: names.slice(rejection.error))
-            self.appendField("previous", rejection.previous, names)
+            self.appendField("error", text: names.byteSlice(rejection.error))
+            self.appendField("previous", value: rejection.previous, names: names)
             self.appendField(self.clock, rejection.time)
         case .info(let info):
             self.appendRaw("{\"type\":\"info\"")
             self.appendField("id", info.id)
-            self.appendField("error", text: names.slice(info.error))
+            self.appendField("error", text: names.byteSlice(info.error))
             self.appendField(self.clock, info.time)
         case .responseDropped(let departure), .abandoned(let departure):
             let isLeft = if case .abandoned = event { true } else { false }
             self.appendRaw(isLeft ? "{\"type\":\"left\"" : "{\"type\":\"unheard\"")
             self.appendField("id", departure.id)
             self.appendField(self.clock, departure.time)
-        case .pageRequest(let request): self.append(request, names)
+        case .pageRequest(let request): self.appendPageRequest(request, names: names)
         case .row(let row):
             self.appendRaw("{\"type\":\"row\"")
             self.appendField("id", row.id)
-            self.appendField(key: row.key, names)
-            self.appendField("write", row.write, names)
-            if let indexKey = row.indexKey { self.appendField("place", text: names.slice(indexKey)) }
+            self.appendTableAndKey(row.key, names: names)
+            self.appendField("write", value: row.write, names: names)
+            if let indexKey = row.indexKey { self.appendField("place", text: names.byteSlice(indexKey)) }
         case .page(let end):
             self.appendRaw("{\"type\":\"page\"")
             self.appendField("id", end.id)
-            if let last = end.last { self.appendField("last", text: names.slice(last)) }
+            if let last = end.last { self.appendField("last", text: names.byteSlice(last)) }
             self.appendField(self.clock, end.time)
         case .settled(let time):
             self.appendRaw("{\"type\":\"settled\"")
             self.appendField(self.clock, time)
         case .table(let creation):
             self.appendRaw("{\"type\":\"table\"")
-            self.appendField("region", text: self.region(creation.region))
-            self.appendField("table", text: names.slice(creation.table))
-            if let origin = creation.origin { self.appendField("from", text: self.region(origin)) }
-            if creation.isLoaded { self.appendRaw(",\"loaded\":true") }
+            self.appendField("region", text: self.regionName(creation.region))
+            self.appendField("table", text: names.byteSlice(creation.table))
+            if let origin = creation.origin { self.appendField("from", text: self.regionName(origin)) }
+            if creation.isPreloaded { self.appendRaw(",\"loaded\":true") }
             if creation.isStrong { self.appendRaw(",\"strong\":true") }
             self.appendField(self.clock, creation.time)
         case .disassociate(let request):
             self.appendRaw("{\"type\":\"disassociate\"")
-            self.appendField("region", text: self.region(request.region))
-            self.appendField("table", text: names.slice(request.table))
+            self.appendField("region", text: self.regionName(request.region))
+            self.appendField("table", text: names.byteSlice(request.table))
             self.appendField(self.clock, request.time)
-        case .apply(let application): self.append(application, names)
+        case .apply(let application): self.appendApplyEvent(application, names: names)
         case .delivery(let delivery):
             self.appendRaw("{\"type\":\"delivery\"")
-            self.appendField("node", text: names.slice(delivery.node))
-            self.appendField("region", text: self.region(delivery.region))
-            self.appendField(key: delivery.key, names)
+            self.appendField("node", text: names.byteSlice(delivery.node))
+            self.appendField("region", text: self.regionName(delivery.region))
+            self.appendTableAndKey(delivery.key, names: names)
             self.appendField("stamp", delivery.timestamp)
             self.appendField(self.clock, delivery.time)
-        case .final(let state): self.append(state, names)
-        case .fault(let note): self.append("fault", note, names)
-        case .heal(let note): self.append("heal", note, names)
-        case .note(let note): self.append("note", note, names)
+        case .final(let state): self.appendFinalState(state, names: names)
+        case .fault(let note): self.appendNote(type: "fault", note, names: names)
+        case .heal(let note): self.appendNote(type: "heal", note, names: names)
+        case .note(let note): self.appendNote(type: "note", note, names: names)
         }
         self.appendRaw("}\n")
     }
 
-    private mutating func append(_ invocation: Invocation, _ names: HistoryNames) {
+    private mutating func appendInvocation(_ invocation: Invocation, names: HistoryStringTable) {
         self.appendRaw("{\"type\":\"invoke\"")
         self.appendField("id", invocation.id)
         self.appendField("client", UInt64(invocation.client))
-        self.appendField("region", text: self.region(invocation.region))
+        self.appendField("region", text: self.regionName(invocation.region))
         self.appendField("operation", word: invocation.operation.rawValue)
-        self.appendField(key: invocation.key, names)
-        if let write = invocation.write { self.appendField("write", text: names.slice(write)) }
+        self.appendTableAndKey(invocation.key, names: names)
+        if let write = invocation.write { self.appendField("write", text: names.byteSlice(write)) }
         switch invocation.condition {
         case .none: break
         case .previous(let write):
             self.appendRaw(",\"condition\":{\"previous\":")
-            self.appendString(names.slice(write))
+            self.appendString(names.byteSlice(write))
             self.appendRaw("}")
         case .exists(let exists):
             self.appendRaw(",\"condition\":{\"exists\":")
@@ -125,91 +122,91 @@ public struct HistoryWriter: Sendable {
         }
         if invocation.isConsistent { self.appendRaw(",\"consistent\":true") }
         if let transaction = invocation.transaction { self.appendField("transaction", transaction) }
-        if let request = invocation.request { self.append(request, names) }
+        if let request = invocation.request { self.appendWriteRequest(request, names: names) }
         self.appendField(self.clock, invocation.time)
     }
 
-    private mutating func append(_ request: WriteRequest, _ names: HistoryNames) {
-        self.appendField("api", text: names.slice(request.api))
-        if let text = request.update { self.appendField("updateExpression", text: names.slice(text)) }
+    private mutating func appendWriteRequest(_ request: WriteRequest, names: HistoryStringTable) {
+        self.appendField("api", text: names.byteSlice(request.api))
+        if let text = request.update { self.appendField("updateExpression", text: names.byteSlice(text)) }
         if let text = request.condition {
-            self.appendField("conditionExpression", text: names.slice(text))
+            self.appendField("conditionExpression", text: names.byteSlice(text))
         }
         if let effect = request.effect { self.appendField("effect", word: effect.rawValue) }
         if let digest = request.digest { self.appendField("digest", digest) }
-        if let text = request.value { self.appendField("value", text: names.slice(text)) }
+        if let text = request.value { self.appendField("value", text: names.byteSlice(text)) }
     }
 
-    private mutating func append(_ request: PageRequest, _ names: HistoryNames) {
+    private mutating func appendPageRequest(_ request: PageRequest, names: HistoryStringTable) {
         self.appendRaw("{\"type\":\"ask\"")
         self.appendField("id", request.id)
         self.appendField("client", UInt64(request.client))
-        self.appendField("region", text: self.region(request.region))
-        self.appendField("table", text: names.slice(request.table))
-        if let index = request.index { self.appendField("index", text: names.slice(index)) }
-        self.appendField("order", text: names.slice(request.order))
-        if let prefix = request.prefix { self.appendField("prefix", text: names.slice(prefix)) }
+        self.appendField("region", text: self.regionName(request.region))
+        self.appendField("table", text: names.byteSlice(request.table))
+        if let index = request.index { self.appendField("index", text: names.byteSlice(index)) }
+        self.appendField("order", text: names.byteSlice(request.keyTypes))
+        if let prefix = request.prefix { self.appendField("prefix", text: names.byteSlice(prefix)) }
         if let range = request.range {
             self.appendField("where", word: range.relation.rawValue)
-            self.appendField("from", text: names.slice(range.from))
-            if let to = range.to { self.appendField("to", text: names.slice(to)) }
+            self.appendField("from", text: names.byteSlice(range.from))
+            if let to = range.to { self.appendField("to", text: names.byteSlice(to)) }
         }
         if let segment = request.segment {
             self.appendField("segment", segment.number)
             self.appendField("segments", segment.count)
         }
-        if let filter = request.filter { self.appendField("filter", text: names.slice(filter)) }
+        if let filter = request.filter { self.appendField("filter", text: names.byteSlice(filter)) }
         if request.isPartial { self.appendRaw(",\"partial\":true") }
         if request.isBackward { self.appendRaw(",\"backward\":true") }
         if request.isConsistent { self.appendRaw(",\"consistent\":true") }
         if let limit = request.limit { self.appendField("limit", limit) }
-        if let after = request.after { self.appendField("after", text: names.slice(after)) }
+        if let after = request.after { self.appendField("after", text: names.byteSlice(after)) }
         self.appendField(self.clock, request.time)
     }
 
-    private mutating func append(_ completion: Completion, _ names: HistoryNames) {
+    private mutating func appendCompletion(_ completion: Completion, names: HistoryStringTable) {
         self.appendRaw("{\"type\":\"ok\"")
         self.appendField("id", completion.id)
-        self.appendField("write", completion.write, names)
-        self.appendField("previous", completion.previous, names)
+        self.appendField("write", value: completion.write, names: names)
+        self.appendField("previous", value: completion.previous, names: names)
         if let timestamp = completion.timestamp { self.appendField("stamp", timestamp) }
         self.appendField(self.clock, completion.time)
     }
 
-    private mutating func append(_ application: ApplyEvent, _ names: HistoryNames) {
+    private mutating func appendApplyEvent(_ application: ReplicaApplyEvent, names: HistoryStringTable) {
         self.appendRaw("{\"type\":\"apply\"")
-        self.appendField("node", text: names.slice(application.node))
-        self.appendField("region", text: self.region(application.region))
+        self.appendField("node", text: names.byteSlice(application.node))
+        self.appendField("region", text: self.regionName(application.region))
         self.appendField("partition", application.partition)
         self.appendField("sequence", application.sequence)
-        self.appendField(key: application.key, names)
-        self.appendField("write", application.write, names)
+        self.appendTableAndKey(application.key, names: names)
+        self.appendField("write", value: application.write, names: names)
         if application.isDelete { self.appendRaw(",\"delete\":true") }
         self.appendField("stamp", application.timestamp)
         self.appendField("decision", word: application.decision.rawValue)
-        if let against = application.against { self.appendField("against", against) }
+        if let against = application.comparedWith { self.appendField("against", against) }
         if let time = application.time { self.appendField(self.clock, time) }
     }
 
-    private mutating func append(_ state: FinalState, _ names: HistoryNames) {
+    private mutating func appendFinalState(_ state: FinalReplicaState, names: HistoryStringTable) {
         self.appendRaw("{\"type\":\"final\"")
-        self.appendField("node", text: names.slice(state.node))
-        self.appendField("region", text: self.region(state.region))
-        self.appendField(key: state.key, names)
-        self.appendField("write", state.write, names)
+        self.appendField("node", text: names.byteSlice(state.node))
+        self.appendField("region", text: self.regionName(state.region))
+        self.appendTableAndKey(state.key, names: names)
+        self.appendField("write", value: state.write, names: names)
         if let timestamp = state.timestamp { self.appendField("stamp", timestamp) }
         self.appendRaw(state.isDelete ? ",\"delete\":true" : ",\"delete\":false")
     }
 
-    private mutating func append(_ type: StaticString, _ note: HistoryNote, _ names: HistoryNames) {
+    private mutating func appendNote(type: StaticString, _ note: HistoryNote, names: HistoryStringTable) {
         self.appendRaw("{\"type\":\"")
         self.appendRaw(type)
         self.appendRaw("\"")
-        self.appendField("text", text: names.slice(note.text))
+        self.appendField("text", text: names.byteSlice(note.text))
         if let time = note.time { self.appendField(self.clock, time) }
     }
 
-    private func region(_ rank: RegionRank) -> ArraySlice<UInt8> {
+    private func regionName(_ rank: RegionRank) -> ArraySlice<UInt8> {
         precondition(Int(rank) < self.regions.count, "a region that the header does not name")
         return self.regions[Int(rank)][...]
     }
@@ -246,13 +243,13 @@ public struct HistoryWriter: Sendable {
         self.appendRaw("\"")
     }
 
-    private mutating func appendField(_ name: StaticString, _ observed: ObservedValue, _ names: HistoryNames) {
+    private mutating func appendField(_ name: StaticString, value observed: ObservedValue, names: HistoryStringTable) {
         switch observed {
         case .unknown: break
         case .nothing:
             self.appendFieldName(name)
             self.appendRaw("null")
-        case .write(let write): self.appendField(name, text: names.slice(write))
+        case .write(let write): self.appendField(name, text: names.byteSlice(write))
         }
     }
 
@@ -265,9 +262,9 @@ public struct HistoryWriter: Sendable {
         self.appendRaw("]")
     }
 
-    private mutating func appendField(key: KeyName, _ names: HistoryNames) {
-        self.appendField("table", text: names.tableSlice(key))
-        self.appendField("key", text: names.slice(key))
+    private mutating func appendTableAndKey(_ key: InternedKey, names: HistoryStringTable) {
+        self.appendField("table", text: names.tableNameSlice(key))
+        self.appendField("key", text: names.byteSlice(key))
     }
 
     private mutating func appendDecimal(_ number: UInt64) {
@@ -284,7 +281,7 @@ public struct HistoryWriter: Sendable {
         self.bytes.append(UInt8(ascii: "\""))
         text.withUnsafeBytes { text in
             var index = 0
-            while index < text.count, Self.isPlain(text[index]) { index += 1 }
+            while index < text.count, Self.needsNoEscape(text[index]) { index += 1 }
             self.bytes.append(contentsOf: text[..<index])
             while index < text.count {
                 let byte = text[index]
@@ -315,7 +312,7 @@ public struct HistoryWriter: Sendable {
     }
 
     /// Neither a quotation mark nor a backslash, control byte or part of a longer sequence.
-    static func isPlain(_ byte: UInt8) -> Bool {
+    static func needsNoEscape(_ byte: UInt8) -> Bool {
         byte >= 0x20 && byte < 0x80 && byte != UInt8(ascii: "\"") && byte != UInt8(ascii: "\\")
     }
 

@@ -9,32 +9,32 @@ public struct PageRequest: Hashable, Sendable {
     public var client: UInt32
     /// The region that received the request.
     public var region: RegionRank
-    public var table: TableName
+    public var table: InternedTable
     /// The secondary index, or nil for the base table.
-    public var index: TextName?
+    public var index: InternedString?
     /// One letter for each key attribute of what is read: `S`, `N` or `B`.
-    public var order: TextName
+    public var keyTypes: InternedString
     /// The key prefix of all rows of a query, or nil for a scan.
-    public var prefix: TextName?
+    public var prefix: InternedString?
     /// The condition on the key attribute after the prefix.
-    public var range: RowRange?
+    public var range: SortKeyRangeCondition?
     public var isBackward = false
     public var limit: UInt64?
     public var segment: HistoryScanSegment?
     /// Only items whose write's name contains this.
-    public var filter: TextName?
+    public var filter: InternedString?
     /// A filter leaves out rows, and the history does not tell which.
     public var isPartial = false
     public var isConsistent = false
     /// The ``PageEnd/last`` after which the page begins.
-    public var after: TextName?
+    public var after: InternedString?
 
     public init(
         id: UInt64,
         client: UInt32,
         region: RegionRank,
-        table: TableName,
-        order: TextName,
+        table: InternedTable,
+        keyTypes: InternedString,
         time: HistoryTime
     ) {
         self.id = id
@@ -42,13 +42,13 @@ public struct PageRequest: Hashable, Sendable {
         self.client = client
         self.region = region
         self.table = table
-        self.order = order
+        self.keyTypes = keyTypes
     }
 }
 
 /// The bounds of one key attribute.
-public struct RowRange: Hashable, Sendable {
-    public enum Relation: String, CaseIterable, Sendable {
+public struct SortKeyRangeCondition: Hashable, Sendable {
+    public enum Comparison: String, CaseIterable, Sendable {
         case less = "<"
         case atMost = "<="
         case more = ">"
@@ -56,12 +56,12 @@ public struct RowRange: Hashable, Sendable {
         case between, begins
     }
 
-    public var relation: Relation
-    public var from: TextName
+    public var relation: Comparison
+    public var from: InternedString
     /// The upper end of ``Relation/between``.
-    public var to: TextName?
+    public var to: InternedString?
 
-    public init(_ relation: Relation, _ from: TextName, to: TextName? = nil) {
+    public init(_ relation: Comparison, _ from: InternedString, to: InternedString? = nil) {
         self.relation = relation
         self.from = from
         self.to = to
@@ -85,13 +85,13 @@ public struct HistoryScanSegment: Hashable, Sendable {
 public struct PageRow: Equatable, Sendable {
     /// The page's request.
     public var id: UInt64
-    public var key: KeyName
+    public var key: InternedKey
     /// Unknown when the row does not say which write made it.
     public var write: ObservedValue
     /// The values of an index's key attributes; nil in a page of the table itself.
-    public var indexKey: TextName?
+    public var indexKey: InternedString?
 
-    public init(id: UInt64, key: KeyName, write: ObservedValue, indexKey: TextName? = nil) {
+    public init(id: UInt64, key: InternedKey, write: ObservedValue, indexKey: InternedString? = nil) {
         self.id = id
         self.key = key
         self.write = write
@@ -100,13 +100,13 @@ public struct PageRow: Equatable, Sendable {
 }
 
 /// A page arrived.
-public struct PageEnd: Equatable, Sendable {
+public struct PageCompletion: Equatable, Sendable {
     public var id: UInt64
     public var time: HistoryTime
     /// The start key of the next page, or nil for the last page.
-    public var last: TextName?
+    public var last: InternedString?
 
-    public init(id: UInt64, last: TextName?, time: HistoryTime) {
+    public init(id: UInt64, last: InternedString?, time: HistoryTime) {
         self.id = id
         self.time = time
         self.last = last

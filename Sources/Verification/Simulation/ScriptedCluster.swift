@@ -8,7 +8,7 @@ public import RequestFaults
 ///
 /// Time advances only while the caller waits. Requests to a region are routed as by the gateway:
 /// round-robin, preferring healthy nodes, and never sent twice.
-public final class ScriptedCluster: WorldObserver {
+public final class ScriptedCluster: SimulationObserver {
     /// How a request ended.
     public enum Reply: Sendable {
         case answered(OperationOutcome)
@@ -29,7 +29,7 @@ public final class ScriptedCluster: WorldObserver {
     public let plan: ClusterPlan
     /// A seeded random generator for the caller.
     public var random: SplitMix64
-    let world: World
+    let world: SimulatedCluster
     /// The requests without a response, including those that have timed out.
     private var requests: [UInt64: Request] = [:]
     private var scripts: [UInt64: () -> Void] = [:]
@@ -46,7 +46,7 @@ public final class ScriptedCluster: WorldObserver {
             self.world.filter = { [unowned self] message, from, to in
                 if filter(message, from, to) { return true }
                 // The sender is in the middle of its turn, so break the stream afterwards.
-                self.after(.zero) { self.breakStream(from, to) }
+                self.schedule(after: .zero) { self.breakConnection(from: from, to: to) }
                 return false
             }
         }
@@ -64,15 +64,15 @@ public final class ScriptedCluster: WorldObserver {
         self.plan = plan
         self.random = SplitMix64(seed: ~seed)
         self.checks = RaftSafetyChecks(machines: plan.nodeCount)
-        self.world = World(plan, seed: seed, losesPower: false, adjust: adjust)
+        self.world = SimulatedCluster(plan, seed: seed, losesPower: false, adjustSettings: adjust)
         self.world.observer = self
         self.world.scheduleHealthCheck()
     }
 
     /// Changes the settings of every node that starts from now on.
     public var adjust: (inout NodeSettings) -> Void {
-        get { self.world.adjust }
-        set { self.world.adjust = newValue }
+        get { self.world.adjustSettings }
+        set { self.world.adjustSettings = newValue }
     }
 
     // MARK: Time
@@ -102,7 +102,7 @@ public final class ScriptedCluster: WorldObserver {
 
     /// Runs a script after a delay and between turns, so that it may send requests and inject
     /// faults.
-    public func after(_ span: Nanoseconds, _ script: @escaping () -> Void) {
+    public func schedule(after span: Nanoseconds, _ script: @escaping () -> Void) {
         self.scripts[self.nextNumber] = script
         self.world.eventQueue.schedule(.script, Int(self.nextNumber), at: self.world.now + span)
         self.nextNumber += 1
@@ -116,19 +116,19 @@ public final class ScriptedCluster: WorldObserver {
         in region: Int,
         timeout: Nanoseconds
     ) -> Reply {
-        guard let machine = self.world.nextMachine(of: region) else { return .unavailable }
-        return self.send(operation, of: machine.index, timeout: timeout)
+        guard let machine = self.world.nextHealthyMachine(in: region) else { return .unavailable }
+        return self.send(operation, toNode: machine.index, timeout: timeout)
     }
 
     /// Sends a request to one node, and advances time until the response or the timeout.
     public func send(
         _ operation: DynamoAPI.Operation,
-        of node: Int,
+        toNode node: Int,
         as stale: RequestEffect? = nil,
         timeout: Nanoseconds = .seconds(30)
     ) -> Reply {
         var reply: Reply?
-        self.send(operation, of: node, as: stale) { [unowned self] in
+        self.send(operation, toNode: node, as: stale) { [unowned self] in
             reply = $0
             self.world.isStopped = true
         }
@@ -140,7 +140,7 @@ public final class ScriptedCluster: WorldObserver {
     /// Sends a request to one node without waiting, and calls `done` once with the result.
     public func send(
         _ operation: DynamoAPI.Operation,
-        of node: Int,
+        toNode node: Int,
         as stale: RequestEffect? = nil,
         then done: @escaping (Reply) -> Void
     ) {
@@ -153,33 +153,33 @@ public final class ScriptedCluster: WorldObserver {
     /// The number of requests without a response.
     public var waitingCount: Int { self.requests.count }
 
-    private func dispatch(_ id: UInt64) {
+    private func dispatchRequest(_ id: UInt64) {
         guard let request = self.requests[id] else { return }
         let machine = self.world.machines[request.machine]
-        guard machine.isAlive else { return self.finish(id, .lost) }
+        guard machine.isAlive else { return self.finishRequest(id, reply: .lost) }
         let stale = request.stale.map { Event.staleRead(request.operation, RequestID(id), $0) }
         self.world.enqueue(stale ?? .operation(request.operation, .client(RequestID(id))), to: machine)
     }
 
-    private func finish(_ id: UInt64, _ reply: Reply) {
+    private func finishRequest(_ id: UInt64, reply: Reply) {
         self.requests.removeValue(forKey: id)?.done(reply)
     }
 
     // MARK: Faults
 
     /// Begins a fault that lasts until it is healed; returns its number.
-    public func inject(_ fault: Fault) -> Int {
+    public func injectFault(_ fault: Fault) -> Int {
         let planned = PlannedFault(at: 0, lasts: Self.indefinitely, fault: fault)
         let injector = SimulatedFaultInjector(self.world, [planned])
-        injector.sendCommand = { [unowned self] order in self.execute(order) }
+        injector.sendCommand = { [unowned self] order in self.executeFaultCommand(order) }
         self.faults.append(injector)
         injector.startFault(0)
         return self.faults.count - 1
     }
 
-    public func heal(_ number: Int) { self.faults[number].endFault(0) }
+    public func healFault(_ number: Int) { self.faults[number].endFault(0) }
 
-    private func execute(_ order: SimulatedFaultInjector.Command) {
+    private func executeFaultCommand(_ order: SimulatedFaultInjector.Command) {
         switch order {
         case .pause(let region, _):
             for machine in self.world.machines(in: region) where machine.isAlive {
@@ -195,7 +195,7 @@ public final class ScriptedCluster: WorldObserver {
     }
 
     /// Sends a node the replication destinations that any active fault pauses.
-    private func pauseReplication(of machine: Machine) {
+    private func pauseReplication(of machine: SimulatedMachine) {
         let paused = self.faults.flatMap { $0.pausedDestinations(of: Int(machine.region.rank)) }
         let regions = Set(paused).sorted().map { RegionID(UInt8($0)) }
         self.world.enqueue(.pauseReplication(to: regions), to: machine)
@@ -218,7 +218,7 @@ public final class ScriptedCluster: WorldObserver {
 
     /// Whether every live node of the region reports the table as active.
     public func isActive(_ table: String, in region: Int) -> Bool {
-        self.world.isActive(table, in: region)
+        self.world.isTableActive(table, in: region)
     }
 
     /// Whether every partition has all its replicas, running and caught up.
@@ -230,55 +230,55 @@ public final class ScriptedCluster: WorldObserver {
     }
 
     /// How many deleted items of a table a node's disk has a record of.
-    public func tombstones(of table: String, on node: Int) -> Int {
-        self.world.versions(on: self.world.machines[node], of: table).count(
+    public func tombstoneCount(of table: String, on node: Int) -> Int {
+        self.world.storedVersions(on: self.world.machines[node], of: table).count(
             where: \.record.isTombstone
         )
     }
 
     /// Whether an operator may take a node's disk: see `atoll fault restart NODE --wipe`.
-    public func survives(losing node: Int) -> Bool { self.world.survives(losing: node, and: []) }
+    public func canSafelyWipe(node: Int) -> Bool { self.world.canSafelyWipe(node: node, alreadyLost: []) }
 
     /// Returns and resets a node's usage counters.
-    public func takeUsage(of node: Int) -> [UsageCell] {
+    public func takeUsageCounters(of node: Int) -> [UsageCounters] {
         self.machines[node].process?.loop.node.takeUsage(withKeys: false).cells ?? []
     }
 
     /// The trace of all events so far, whose hash identifies the run.
-    public var trace: Trace { self.world.trace }
+    public var trace: SimulationTrace { self.world.trace }
 
     // MARK: WorldObserver
 
-    func handleEvent(_ kind: SimulationEventQueue.Kind, _ number: Int) {
+    func handleScheduledEvent(_ kind: SimulationEventQueue.Kind, id number: Int) {
         switch kind {
-        case .request: self.dispatch(UInt64(number))
+        case .request: self.dispatchRequest(UInt64(number))
         case .script: self.scripts.removeValue(forKey: UInt64(number))?()
         default: break
         }
     }
 
-    func didRespond(_ id: RequestID, by machine: Machine, _ response: OperationOutcome) {
+    func didRespond(_ id: RequestID, by machine: SimulatedMachine, _ response: OperationOutcome) {
         if self.requests[id.number] == nil { self.responseViolations.append("\(id) got two responses") }
-        self.finish(id.number, .answered(response))
+        self.finishRequest(id.number, reply: .answered(response))
     }
 
-    func willCommitTurn(_ machine: Machine) {}
+    func willCommitTurn(_ machine: SimulatedMachine) {}
 
-    func didCommitTurn(_ machine: Machine) {}
+    func didCommitTurn(_ machine: SimulatedMachine) {}
 
-    func didFinishTurn(_ machine: Machine) { self.checks.checkTurn(of: machine, in: self.world) }
+    func didFinishTurn(_ machine: SimulatedMachine) { self.checks.checkInvariants(on: machine, in: self.world) }
 
     func takeSample() {}
 
-    func processDied(_ machine: Machine) {
-        self.checks.forget(machine)
+    func processDied(_ machine: SimulatedMachine) {
+        self.checks.forgetReplicas(on: machine)
         if machine.hasFailed {
-            self.responseViolations.append("\(self.world.name(machine.index)) cannot read its store")
+            self.responseViolations.append("\(self.world.nodeName(machine.index)) cannot read its store")
         }
         for id in self.requests.keys.sorted() where self.requests[id]?.machine == machine.index {
-            self.finish(id, .lost)
+            self.finishRequest(id, reply: .lost)
         }
     }
 
-    func processStarted(_ machine: Machine) { self.pauseReplication(of: machine) }
+    func processStarted(_ machine: SimulatedMachine) { self.pauseReplication(of: machine) }
 }

@@ -33,14 +33,14 @@ public struct SimulationFailure: Equatable, Sendable {
 
     public var source: Source
     /// The history check that failed, if the source is a checker.
-    public var check: Check?
+    public var check: ConsistencyCheck?
     public var text: String
     /// When it was seen; zero for what was found in the history afterwards.
     public var at: Instant
     /// Virtual time since the first start.
-    public var after: Nanoseconds { self.at.since(World.start) }
+    public var after: Nanoseconds { self.at.since(SimulatedCluster.start) }
 
-    public init(source: Source, check: Check? = nil, text: String, at: Instant) {
+    public init(source: Source, check: ConsistencyCheck? = nil, text: String, at: Instant) {
         self.source = source
         self.check = check
         self.text = text
@@ -72,7 +72,7 @@ public struct SimulationReport: Sendable {
     /// The reasons why some checks were inconclusive.
     public var inconclusiveReasons: [String] = []
     /// The virtual duration of the entire run.
-    public var virtual: Nanoseconds = 0
+    public var virtualDuration: Nanoseconds = 0
     public var events: UInt64 = 0
     public var operations: UInt64 = 0
     public var succeeded: UInt64 = 0
@@ -100,22 +100,22 @@ public struct SimulationReport: Sendable {
     /// The restores into new tables: the planned ones in order, then the random ones.
     public var restores: [RestoreReport] = []
     /// The outcome and time of the scenario's wait for a long timeout.
-    public var watched: (outcome: LongTimeoutProbe.Outcome, at: Instant)?
+    public var timeoutProbeResult: (outcome: LongTimeoutProbe.Outcome, at: Instant)?
     /// The ids of the reads that were cache hits, and the number of misses.
     public var cacheHits: Set<UInt64> = []
     public var cacheMisses = 0
     /// The global endpoint's report, or nil without one.
-    public var routes: RouteReport?
+    public var routes: GlobalEndpointReport?
     public var frames: UInt64 = 0
     public var turns: UInt64 = 0
     public var traceHash: UInt64 = 0
-    public var randomFingerprint: UInt64 = 0
+    public var rngChecksum: UInt64 = 0
     /// The last phase that the run reached.
     public var phase = ""
     /// The time at which the clients started.
     public var clientsBegan = Instant.zero
     /// The number of operations generated, including skipped ones.
-    public var drawn: UInt64 = 0
+    public var generatedCount: UInt64 = 0
     public var history: History?
     /// The run's recording, if one was requested.
     public var recording: RunRecording?
@@ -127,7 +127,7 @@ public struct SimulationReport: Sendable {
     public var isGood: Bool { self.failures.isEmpty && self.inconclusiveReasons.isEmpty }
 
     /// Sums ``faultEffects`` by request effect, and otherwise by kind of fault.
-    public func effectsByName(in scenario: Scenario) -> [String: UInt64] {
+    public func faultHitsByName(in scenario: Scenario) -> [String: UInt64] {
         var sums: [String: UInt64] = [:]
         for (faultIndex, count) in self.faultEffects {
             let fault = scenario.faults[faultIndex].fault
@@ -149,13 +149,13 @@ public enum Simulator {
         if let progress = options.progress {
             run.world.onProgress = { [unowned run] in
                 let elapsed = run.phase == .setup ? 0 : run.world.now.since(run.clientsBegan)
-                if !progress(elapsed) { run.fail(.process, "the run was interrupted") }
+                if !progress(elapsed) { run.recordFailure(.process, "the run was interrupted") }
             }
         }
         run.run()
         var report = SimulationReport(seed: scenario.seed)
         report.failures = run.failures
-        report.virtual = run.world.now.since(World.start)
+        report.virtualDuration = run.world.now.since(SimulatedCluster.start)
         report.events = run.world.counts.events
         report.frames = run.world.counts.frames
         report.turns = run.world.counts.turns
@@ -174,21 +174,21 @@ public enum Simulator {
         report.searches = run.vectors?.searches ?? 0
         report.restoreTimesChecked = run.backups?.checker.count ?? 0
         report.restores = run.backups?.reports ?? []
-        report.watched = run.watcher?.result
+        report.timeoutProbeResult = run.timeoutProbe?.result
         report.cacheHits = run.caches?.hits ?? []
         report.cacheMisses = run.caches?.misses.count ?? 0
-        report.routes = run.clients.routes?.report
+        report.routes = run.clients.globalEndpoint?.report
         report.recording = run.finishRecording()
-        report.randomFingerprint = run.randomFingerprint()
-        report.traceHash = run.world.trace.hash ^ report.randomFingerprint
+        report.rngChecksum = run.rngChecksum()
+        report.traceHash = run.world.trace.hash ^ report.rngChecksum
         report.phase = run.phase.rawValue
         report.clientsBegan = run.clientsBegan
-        report.drawn = run.clients.source.count
+        report.generatedCount = run.clients.generator.count
         report.history = run.clients.history
         report.isHistoryChecked = options.keepsHistory && run.failures.isEmpty
-        if report.isHistoryChecked { RunHistoryChecks.check(&report, scenario: scenario, chosen: options.checks, caches: run.caches) }
-        if report.isHistoryChecked, let reads = run.clients.rules?.staleReads,
-            let text = report.history?.inventedVersion(among: reads)
+        if report.isHistoryChecked { SimulationHistoryChecks.runChecks(on: &report, scenario: scenario, chosen: options.checks, caches: run.caches) }
+        if report.isHistoryChecked, let reads = run.clients.requestFaults?.staleReads,
+            let text = report.history?.findNeverAppliedVersion(among: reads)
         {
             report.failures.append(SimulationFailure(source: .checker, text: text, at: .zero))
         }

@@ -6,13 +6,13 @@ import Primitives
 
 /// Records the nodes' actions in the history.
 extension SimulationRun {
-    private func checkTTLDelete(_ record: ApplyRecord, in region: RegionID) {
-        let (operation, fault) = self.sweeps.checkApplied(record, in: region, expiries: self.clients.expiries)
-        if let operation { self.clients.completeTTLDelete(operation, record.timestamp) }
-        if let fault, self.options.checksInvariants { self.fail(.invariant, fault) }
+    private func checkTTLDelete(_ record: AppliedWriteRecord, in region: RegionID) {
+        let (operation, fault) = self.sweeps.checkAppliedVersion(record, in: region, expiries: self.clients.expiries)
+        if let operation { self.clients.completeTTLDelete(operation, timestamp: record.timestamp) }
+        if let fault, self.options.checksInvariants { self.recordFailure(.invariant, fault) }
     }
 
-    func recordApplied(_ machine: Machine) {
+    func recordAppliedVersions(on machine: SimulatedMachine) {
         guard let process = machine.process else { return }
         let expires = self.scenario.workload.table.timeToLive != nil
         for record in process.loop.node.takeApplyRecords() {
@@ -25,30 +25,30 @@ extension SimulationRun {
             case .older: decision = .older
             case .same: decision = .same
             }
-            let application = ApplyEvent(
+            let application = ReplicaApplyEvent(
                 node: self.nodeNames[machine.index],
                 region: machine.region.rank,
                 partition: record.initialPartition.number,
                 sequence: record.index,
-                key: self.clients.keyName(stored: record.key),
-                write: record.write.map { self.clients.observed($0) } ?? .unknown,
+                key: self.clients.internKey(stored: record.key),
+                write: record.write.map { self.clients.observedValue(writeID: $0) } ?? .unknown,
                 isDelete: record.isDelete,
                 timestamp: HistoryTimestamp(record.timestamp),
                 decision: decision,
-                against: record.previousTimestamp.map { HistoryTimestamp($0) },
+                comparedWith: record.previousTimestamp.map { HistoryTimestamp($0) },
                 time: self.world.now.nanoseconds
             )
             self.clients.history!.append(.apply(application))
-            self.sampleApplied(application, on: machine)
+            self.sampleAppliedVersion(application, on: machine)
         }
     }
 
-    func recordDeliveries(_ machine: Machine) {
+    func recordTriggerDeliveries(on machine: SimulatedMachine) {
         guard let process = machine.process else { return }
         for record in process.loop.node.takeDeliveries() where record.table == WorkloadRequestBuilder.table {
             let delivery = TriggerDeliveryEvent(
                 of: HistoryTimestamp(record.timestamp),
-                key: self.clients.keyName(stored: record.key),
+                key: self.clients.internKey(stored: record.key),
                 node: self.nodeNames[machine.index],
                 region: machine.region.rank,
                 time: self.world.now.nanoseconds
@@ -60,12 +60,12 @@ extension SimulationRun {
     func recordFinalStates() {
         guard self.clients.history != nil else { return }
         for machine in self.world.machines {
-            for version in self.world.versions(on: machine) {
-                let final = FinalState(
+            for version in self.world.storedVersions(on: machine) {
+                let final = FinalReplicaState(
                     node: self.nodeNames[machine.index],
                     region: machine.region.rank,
-                    key: self.clients.keyName(stored: version.key),
-                    write: self.clients.observed(version.record.item?.writeID),
+                    key: self.clients.internKey(stored: version.key),
+                    write: self.clients.observedValue(writeID: version.record.item?.writeID),
                     timestamp: HistoryTimestamp(version.record.timestamp),
                     isDelete: version.record.isTombstone
                 )

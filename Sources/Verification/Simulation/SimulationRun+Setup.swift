@@ -4,7 +4,7 @@ import Primitives
 
 /// Creates the tables before clients start.
 extension SimulationRun {
-    func setUp() {
+    func setUpTables() {
         let regions = self.world.plan.regions.indices
         let table = WorkloadRequestBuilder.table
         self.createTable()
@@ -16,31 +16,31 @@ extension SimulationRun {
             request.replicas = [.create(region: self.world.plan.regions[region].name)]
             if self.strong == nil { self.sendUntilSuccess(.table(.update(request)), in: 0) }
             let complaint = "region \(region) does not join the table"
-            let isThere = self.require(within: .seconds(60), or: complaint) {
-                self.world.isActive(table, in: 0) && self.world.isActive(table, in: region)
+            let isThere = self.waitOrFail(within: .seconds(60), message: complaint) {
+                self.world.isTableActive(table, in: 0) && self.world.isTableActive(table, in: region)
             }
             guard isThere else { return }
         }
         for region in holders where self.scenario.workload.table.hasTrigger(in: region) {
-            self.createTrigger(region)
+            self.createTrigger(in: region)
         }
         for region in holders { self.enableKinesis(region) }
-        self.setUpBank()
+        self.setUpBankWorkload()
         self.createVectorTable()
         if self.scenario.churn?.keepsReceipts == true {
-            for region in regions { self.sendUntilSuccess(TransactionReceipts.setup, in: region) }
+            for region in regions { self.sendUntilSuccess(TransactionAtomicityMonitor.setup, in: region) }
         }
-        self.require(within: .seconds(30), or: "not every partition has a leader after the setup") {
-            holders.allSatisfy { self.world.serves(table, in: $0) }
+        self.waitOrFail(within: .seconds(30), message: "not every partition has a leader after the setup") {
+            holders.allSatisfy { self.world.isTableAvailable(table, in: $0) }
         }
     }
 
-    private func setUpBank() {
+    private func setUpBankWorkload() {
         guard let bank = self.bank, let region = self.scenario.bank?.region else { return }
         for operation in bank.setup { self.sendUntilSuccess(operation, in: region) }
-        let isMade = self.require(within: .seconds(30), or: "the bank's tables were not created") {
+        let isMade = self.waitOrFail(within: .seconds(30), message: "the bank's tables were not created") {
             BankWorkload.tables.allSatisfy {
-                self.world.isActive($0, in: region) && self.world.serves($0, in: region)
+                self.world.isTableActive($0, in: region) && self.world.isTableAvailable($0, in: region)
             }
         }
         guard isMade else { return }
@@ -56,8 +56,8 @@ extension SimulationRun {
             _ = self.wait(.seconds(10), every: .milliseconds(2)) { outcome != nil }
             if case .success? = outcome { return }
             if case .failure(let error)? = outcome, error.kind == .resourceInUse { return }
-            self.advance(by: .milliseconds(50))
+            self.advanceTime(by: .milliseconds(50))
         }
-        self.fail(.liveness, "setup requests keep failing")
+        self.recordFailure(.liveness, "setup requests keep failing")
     }
 }

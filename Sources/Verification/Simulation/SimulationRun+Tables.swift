@@ -20,38 +20,38 @@ extension SimulationRun {
     func createTable() {
         var request = CreateTableRequest(onDemand: WorkloadRequestBuilder.table, schema: self.table.schema)
         request.locals = self.table.indexes.filter(\.kind.isLocal).map(\.definition)
-        request.globals = self.table.globals(at: 0).map { IndexRecord(definition: $0.definition) }
+        request.globals = self.table.globalIndexes(at: 0).map { IndexRecord(definition: $0.definition) }
         request.stream = self.table.stream.map { $0.hasOldImages ? .newAndOldImages : .newImage }
         self.sendUntilSuccess(.table(.create(request)), in: 0)
-        let isMade = self.require(within: .seconds(30), or: "the table was not created") {
-            self.world.isActive(WorkloadRequestBuilder.table, in: 0)
+        let isMade = self.waitOrFail(within: .seconds(30), message: "the table was not created") {
+            self.world.isTableActive(WorkloadRequestBuilder.table, in: 0)
         }
         guard isMade, self.table.timeToLive != nil else { return }
         let expiry = TableOptionOperation.updateTimeToLive(
             table: WorkloadRequestBuilder.table,
-            attribute: TablePlan.Names.expiry,
+            attribute: TablePlan.AttributeNames.expiry,
             isEnabled: true
         )
         self.sendUntilSuccess(.table(.option(expiry)), in: 0)
     }
 
     /// Creates a trigger on a region's stream.
-    func createTrigger(_ region: Int) {
+    func createTrigger(in region: Int) {
         guard self.table.stream != nil, !self.hasFailed else { return }
         let machine = self.world.machines(in: region)[0]
         guard let stream = machine.process?.loop.node.reporter.stream(of: WorkloadRequestBuilder.table) else {
-            return self.fail(.liveness, "region \(region) has no stream")
+            return self.recordFailure(.liveness, "region \(region) has no stream")
         }
         // Use a separate generator, so that no other draw is shifted.
         var random = SplitMix64(seed: self.scenario.seed ^ UInt64(region) ^ 0x7819_6E55)
         let reports = random.chance(1, outOf: 2)
         var changes: [TriggerChange] = [
             .function(reports ? SimulatedTriggerFunctions.reportsItemFailures : "function"),
-            .batchSize(Int(10 + random.below(100))),
-            .parallelization(Int(1 + random.below(3))), .bisects(random.chance(1, outOf: 2)),
+            .batchSize(Int(10 + random.next(below: 100))),
+            .parallelization(Int(1 + random.next(below: 3))), .bisects(random.chance(1, outOf: 2)),
             .reportsFailures(reports),
         ]
-        if self.world.functions.isFiltered { changes += FilteredMapping.settings(stream) }
+        if self.world.functions.isFiltered { changes += FilteredTriggerFixture.makeTriggerSettings(for: stream) }
         self.sendUntilSuccess(.table(.trigger(.create(stream, .trimHorizon, changes))), in: region)
     }
 
@@ -70,10 +70,10 @@ extension SimulationRun {
     /// Regions of a global table follow each other, so this repeats until all have converged.
     private func reconcileIndexes() {
         guard !self.isChangingIndexes else { return }
-        let wanted = self.table.globals(at: self.elapsed)
-        var orders: [(machine: Machine, update: IndexUpdate)] = []
+        let wanted = self.table.globalIndexes(at: self.elapsed)
+        var orders: [(machine: SimulatedMachine, update: IndexUpdate)] = []
         // A node that is down may have missed the change.
-        var isSettled = self.world.listed.allSatisfy(\.isAlive)
+        var isSettled = self.world.memberMachines.allSatisfy(\.isAlive)
         for machine in self.world.machines where machine.isAlive {
             let table = WorkloadRequestBuilder.table
             guard let records = machine.process!.loop.node.reporter.indexRecords(of: table) else {
@@ -94,7 +94,7 @@ extension SimulationRun {
             return
         }
         self.isChangingIndexes = true
-        let order = self.random.one(of: orders)
+        let order = self.random.pick(from: orders)
         var request = UpdateTableRequest(table: WorkloadRequestBuilder.table)
         request.indexUpdates = [order.update]
         self.clients.sendAdminRequest(.table(.update(request)), at: order.machine) { [unowned self] _ in
@@ -104,7 +104,7 @@ extension SimulationRun {
     }
 
     private func reconcileIndexesLater() {
-        self.world.after(.milliseconds(300)) { [unowned self] in self.reconcileIndexes() }
+        self.world.schedule(after: .milliseconds(300)) { [unowned self] in self.reconcileIndexes() }
     }
 
     // MARK: Checks
@@ -114,52 +114,52 @@ extension SimulationRun {
         guard !self.table.indexes.isEmpty else { return }
         var fault: String?
         let isGood = self.wait(self.scenario.livenessTimeout, every: .milliseconds(200)) {
-            fault = self.indexViolation(in: regions)
+            fault = self.findIndexViolation(in: regions)
             return fault == nil
         }
         guard !isGood, let fault else { return }
-        self.fail(.index, "\(fault), \(self.scenario.livenessTimeout.seconds) after the faults ended")
+        self.recordFailure(.index, "\(fault), \(self.scenario.livenessTimeout.seconds) after the faults ended")
     }
 
-    func indexViolation(in regions: [Int]) -> String? {
+    func findIndexViolation(in regions: [Int]) -> String? {
         for region in regions {
             for machine in self.world.machines(in: region) {
                 let fault =
-                    self.world.localIndexViolation(plan: self.table, builder: self.clients.builder, on: machine)
-                    ?? self.world.streamViolation(self.table, self.clients.builder, on: machine)
-                    ?? self.world.triggerViolation(self.clients.builder, on: machine)
-                    ?? self.world.kinesisViolation(on: machine)
+                    self.world.checkLocalIndexes(plan: self.table, builder: self.clients.builder, on: machine)
+                    ?? self.world.findStreamViolation(plan: self.table, builder: self.clients.builder, on: machine)
+                    ?? self.world.findTriggerViolation(builder: self.clients.builder, on: machine)
+                    ?? self.world.findKinesisViolation(on: machine)
                 if let fault { return fault }
             }
-            let fault = self.world.globalIndexViolation(plan: self.table, builder: self.clients.builder, region: region)
+            let fault = self.world.checkGlobalIndexes(plan: self.table, builder: self.clients.builder, region: region)
             if let fault { return fault }
         }
         return nil
     }
 
     /// Returns the first violation in the table's indexes, streams or TTL after the final heal.
-    func tableViolation(in regions: [Int]) -> String? {
+    func findTableViolation(in regions: [Int]) -> String? {
         guard !self.table.isPlain else { return nil }
         for region in regions {
-            if self.world.hasIndexes(self.table, at: self.elapsed, region) { continue }
+            if self.world.hasPlannedIndexes(self.table, at: self.elapsed, in: region) { continue }
             return "\(self.world.plan.regions[region].name) does not have the requested indexes"
         }
-        return self.indexViolation(in: regions)
-            ?? self.world.overdueItem(self.table, self.clients.builder)
+        return self.findIndexViolation(in: regions)
+            ?? self.world.findUndeletedExpiredItem(plan: self.table, builder: self.clients.builder)
     }
 
     /// Checks that a machine's streams contain everything that it has applied.
-    func sampleStreams(_ machine: Machine) {
+    func checkStreams(on machine: SimulatedMachine) {
         guard self.table.stream != nil, !machine.isSyncing else { return }
-        let fault = self.world.streamViolation(self.table, self.clients.builder, on: machine)
-        if let fault { self.fail(.stream, fault) }
+        let fault = self.world.findStreamViolation(plan: self.table, builder: self.clients.builder, on: machine)
+        if let fault { self.recordFailure(.stream, fault) }
     }
 
     /// Checks that a machine's local indexes match its items.
-    func sampleLocalIndexes(_ machine: Machine) {
-        guard self.table.hasLocals, !machine.isSyncing else { return }
-        let fault = self.world.localIndexViolation(plan: self.table, builder: self.clients.builder, on: machine)
-        if let fault { self.fail(.index, fault) }
+    func checkLocalIndexes(on machine: SimulatedMachine) {
+        guard self.table.hasLocalIndexes, !machine.isSyncing else { return }
+        let fault = self.world.checkLocalIndexes(plan: self.table, builder: self.clients.builder, on: machine)
+        if let fault { self.recordFailure(.index, fault) }
     }
 
     /// Queries the quiescent table with varying read options, which must all give the same result.
@@ -169,9 +169,9 @@ extension SimulationRun {
         guard load.multiItem.isOn, load.table.timeToLive == nil, !self.hasFailed else { return }
         // A page may hold a single item, and take some round trips between zones.
         let timeout = .seconds(20) + UInt64(load.keys) * .milliseconds(200)
-        self.clients.runFinalQueries(self.finalRegions) { isDone in
+        self.clients.runFinalQueries(in: self.finalRegions) { isDone in
             self.wait(timeout, every: .milliseconds(1), until: isDone)
         }
-        if let text = self.clients.violations.first { self.fail(.availability, text) }
+        if let text = self.clients.violations.first { self.recordFailure(.availability, text) }
     }
 }

@@ -14,11 +14,11 @@ import RaftGroups
 /// faults start and a core of regions is healed. It must serve requests and replicate its
 /// acknowledged writes within a timeout. Finally everything is healed, and all replicas must
 /// converge. The safety and liveness phases follow TigerBeetle's simulator.
-final class SimulationRun: WorldObserver {
+final class SimulationRun: SimulationObserver {
     let scenario: Scenario
     let options: SimulationOptions
-    let world: World
-    let clients: Clients
+    let world: SimulatedCluster
+    let clients: SimulatedClients
     let injector: SimulatedFaultInjector
     @exclusivity(unchecked) private var checks: RaftSafetyChecks
     var random: SplitMix64
@@ -26,9 +26,9 @@ final class SimulationRun: WorldObserver {
     private(set) var failures: [SimulationFailure] = []
     private(set) var phase = Phase.setup
     /// The virtual time at which the clients started.
-    private(set) var clientsBegan = World.start
+    private(set) var clientsBegan = SimulatedCluster.start
     @exclusivity(unchecked) private var turnsChecked: UInt64 = 0
-    private(set) var nodeNames: [NodeName] = []
+    private(set) var nodeNames: [InternedNode] = []
     /// For each region, the faults that keep it out of the table, and whether a change is in
     /// flight.
     private var leaves: [Int]
@@ -40,12 +40,12 @@ final class SimulationRun: WorldObserver {
     /// The operators of the second table.
     private let churn: TableChurnWorkload?
     let bank: BankWorkload?
-    let vectors: VectorClients?
+    let vectors: VectorSearchWorkload?
     private let repartitions: RepartitionWorkload?
     private(set) var backups: BackupWorkload?
     private(set) var caches: SimulatedCacheLayer?
-    private(set) var watcher: SimulatedTimeoutProbe?
-    @exclusivity(unchecked) private(set) var strong: StrongTableOperator?
+    private(set) var timeoutProbe: SimulatedTimeoutProbe?
+    @exclusivity(unchecked) private(set) var strong: StrongTableAdmin?
     private(set) var disassociator: DisassociationWorkload?
     /// Nil unless the scenario has a targeted fault.
     private(set) var targeted: TargetedFaultInjector?
@@ -57,8 +57,8 @@ final class SimulationRun: WorldObserver {
         self.options = options
         let seeds = scenario.seeds
         self.random = SplitMix64(seed: seeds.run)
-        let world = World(scenario.plan, seed: seeds.world, losesPower: scenario.losesPower) {
-            scenario.configure(&$0, options: options)
+        let world = SimulatedCluster(scenario.plan, seed: seeds.world, losesPower: scenario.losesPower) {
+            scenario.configureNodeSettings(&$0, options: options)
         }
         var history: History?
         if options.keepsHistory {
@@ -72,9 +72,9 @@ final class SimulationRun: WorldObserver {
             )
         }
         self.nodeNames = scenario.plan.layout.members.map { member in
-            history?.names.node(member.name) ?? NodeName(UInt32(member.id.index))
+            history?.names.internNode(member.name) ?? InternedNode(UInt32(member.id.index))
         }
-        let clients = Clients(world, scenario.workload, seed: seeds.workload, history: history)
+        let clients = SimulatedClients(world, scenario.workload, seed: seeds.workload, history: history)
         self.world = world
         self.clients = clients
         self.injector = SimulatedFaultInjector(world, scenario.faults)
@@ -82,34 +82,34 @@ final class SimulationRun: WorldObserver {
         self.clocks = TimestampDriftMonitor(machines: world.machines.count)
         self.churn = scenario.churn.map { TableChurnWorkload($0, clients) }
         self.bank = scenario.bank.map { BankWorkload($0, clients) }
-        self.vectors = scenario.hasVectors ? VectorClients(clients, seed: seeds.run) : nil
+        self.vectors = scenario.hasVectors ? VectorSearchWorkload(clients, seed: seeds.run) : nil
         self.repartitions = scenario.repartitions.map { RepartitionWorkload(world, $0) }
         self.leaves = scenario.plan.regions.map { _ in 0 }
         self.isChanging = scenario.plan.regions.map { _ in false }
         self.world.observer = self
-        self.clients.mayBeDenied = scenario.denies
+        self.clients.mayBeDenied = scenario.deniesReplication
         self.world.functions.poisonsOneOf = scenario.workload.table.stream?.poisonsOneOf
         self.world.functions.isFiltered = scenario.workload.table.stream?.isFiltered ?? false
         self.world.trace.sink = options.trace
         if let sampling = options.sampling {
             self.world.sampler = RunSampler(sampling, machines: self.world.machines.count)
-            self.world.nextSampleAt = World.start
+            self.world.nextSampleAt = SimulatedCluster.start
         }
         self.injector.logEvent = { [unowned self] isHeal, text, faultIndex in
             self.logFault(isHeal: isHeal, text, index: faultIndex)
         }
         self.backups = scenario.backups.map { plan in
             BackupWorkload(plan, scenario, self.clients, self.bank) { [unowned self] text in
-                if options.keepsHistory { self.fail(.restore, text) }
+                if options.keepsHistory { self.recordFailure(.restore, text) }
             }
         }
         self.caches = scenario.caches.map { plan in
             SimulatedCacheLayer(plan, self.clients, seed: seeds.run, bug: options.bug) { [unowned self] in
-                if options.keepsHistory { self.fail(.cache, $0) }
+                if options.keepsHistory { self.recordFailure(.cache, $0) }
             }
         }
-        self.watcher = scenario.watch.map { SimulatedTimeoutProbe($0, clients, seed: seeds.run) }
-        self.strong = scenario.strong.map { StrongTableOperator($0, self.clients, seed: seeds.run) }
+        self.timeoutProbe = scenario.timeoutProbe.map { SimulatedTimeoutProbe($0, clients, seed: seeds.run) }
+        self.strong = scenario.strong.map { StrongTableAdmin($0, self.clients, seed: seeds.run) }
         if !scenario.disassociations.isEmpty {
             self.disassociator = DisassociationWorkload(scenario.disassociations, clients, seed: seeds.run)
         }
@@ -117,12 +117,12 @@ final class SimulationRun: WorldObserver {
             self.targeted = TargetedFaultInjector(clients, seed: seeds.run)
         }
         self.injector.leader = { [unowned self] in self.leader(in: $0, ofKey: $1) }
-        self.injector.sendCommand = { [unowned self] order in self.execute(order) }
+        self.injector.sendCommand = { [unowned self] order in self.executeFaultCommand(order) }
     }
 
     var hasFailed: Bool { !self.failures.isEmpty }
 
-    func fail(_ source: SimulationFailure.Source, _ text: String) {
+    func recordFailure(_ source: SimulationFailure.Source, _ text: String) {
         guard self.failures.count < 20 else { return }
         self.failures.append(SimulationFailure(source: source, text: text, at: self.world.now))
         self.world.isStopped = true
@@ -132,12 +132,12 @@ final class SimulationRun: WorldObserver {
 
     func run() {
         self.caches?.applyFaults([])
-        self.setUp()
+        self.setUpTables()
         self.setUpBackups()
         guard !self.hasFailed else { return }
         self.runSafetyPhase()
         guard !self.hasFailed, !self.options.endsWithFaults else { return }
-        guard !self.scenario.denies || !self.world.hasLostReplica else { return }
+        guard !self.scenario.deniesReplication || !self.world.hasLostReplica else { return }
         self.runLivenessPhase()
         guard !self.hasFailed else { return }
         self.runConvergencePhase()
@@ -151,7 +151,7 @@ final class SimulationRun: WorldObserver {
         self.world.scheduleHealthCheck()
         if self.scenario.losesPower { self.scheduleFlushes() }
         if let capacity = self.scenario.capacity { self.world.set(capacity: capacity) }
-        self.clients.routes = self.scenario.routes.map {
+        self.clients.globalEndpoint = self.scenario.globalEndpoint.map {
             SimulatedGlobalEndpoint($0, self.clients, seed: self.scenario.seeds.run)
         }
         self.clients.start()
@@ -162,17 +162,17 @@ final class SimulationRun: WorldObserver {
         self.vectors?.start()
         self.repartitions?.start()
         self.backups?.start()
-        self.watcher?.start()
+        self.timeoutProbe?.start()
         self.disassociator?.start()
         self.strong?.start(for: self.scenario.duration)
-        self.advance(by: self.scenario.duration)
-        while let watcher, watcher.result == nil, !self.hasFailed {
-            self.advance(by: LongTimeoutProbe.pause)
+        self.advanceTime(by: self.scenario.duration)
+        while let timeoutProbe, timeoutProbe.result == nil, !self.hasFailed {
+            self.advanceTime(by: LongTimeoutProbe.pause)
         }
     }
 
     /// Advances virtual time by the span, or until a failure.
-    func advance(by span: Nanoseconds) {
+    func advanceTime(by span: Nanoseconds) {
         let end = self.world.now + span
         while self.world.now < end, !self.hasFailed { self.world.run(until: end) }
     }
@@ -186,27 +186,27 @@ final class SimulationRun: WorldObserver {
         let end = self.world.now + limit
         while !holds() {
             guard self.world.now < end, !self.hasFailed else { return false }
-            self.advance(by: step)
+            self.advanceTime(by: step)
         }
         return true
     }
 
     /// Waits for a condition, and fails the run with the message on timeout.
     @discardableResult
-    func require(
+    func waitOrFail(
         within limit: Nanoseconds,
         every step: Nanoseconds = .milliseconds(20),
-        or message: String,
+        message: String,
         _ holds: () -> Bool
     ) -> Bool {
         if self.wait(limit, every: step, until: holds) { return true }
-        self.fail(.liveness, message)
+        self.recordFailure(.liveness, message)
         return false
     }
 
     // MARK: Operators
 
-    private func execute(_ order: SimulatedFaultInjector.Command) {
+    private func executeFaultCommand(_ order: SimulatedFaultInjector.Command) {
         switch order {
         case .pause(let region, let to):
             for machine in self.world.machines(in: region) where machine.isAlive {
@@ -214,11 +214,11 @@ final class SimulationRun: WorldObserver {
                 self.world.enqueue(.pauseReplication(to: regions), to: machine)
             }
         case .permit(let region):
-            self.world.machines(in: region).forEach(self.injector.sendPermission)
-        case .endpoint(let region, let problem): self.clients.setEndpoint(of: region, to: problem)
+            self.world.machines(in: region).forEach(self.injector.sendReplicationPermission)
+        case .endpoint(let region, let problem): self.clients.setEndpointFault(of: region, to: problem)
         case .caches(let faults): self.caches?.applyFaults(faults)
-        case .targeted(let fault, let faultIndex, true): self.targeted?.begin(fault, at: faultIndex)
-        case .targeted(_, let faultIndex, false): self.targeted?.end(faultIndex)
+        case .targeted(let fault, let faultIndex, true): self.targeted?.activateFault(fault, at: faultIndex)
+        case .targeted(_, let faultIndex, false): self.targeted?.deactivateFault(at: faultIndex)
         case .leave(let region):
             self.leaves[region] += 1
             self.reconcileReplica(region)
@@ -229,9 +229,9 @@ final class SimulationRun: WorldObserver {
     }
 
     private func leader(in region: Int, ofKey number: Int) -> Int? {
-        let forms = self.clients.builder
-        guard forms.keys.indices.contains(number),
-            let key = try? ItemKey(forms.plan.schema, keyAttributes: forms.keys[number])
+        let builder = self.clients.builder
+        guard builder.keys.indices.contains(number),
+            let key = try? ItemKey(builder.plan.schema, keyAttributes: builder.keys[number])
         else { return nil }
         return self.world.machines(in: region).first { machine in
             let replicas = machine.process?.loop.node.reporter.servingReplicas(of: WorkloadRequestBuilder.table) ?? []
@@ -251,7 +251,7 @@ final class SimulationRun: WorldObserver {
         }
         self.isChanging[region] = true
         guard !others.isEmpty else { return self.reconcileReplicaLater(region) }
-        let machine = self.random.one(of: others)
+        let machine = self.random.pick(from: others)
         // A node's catalog may be stale, so the change is done only when all nodes show it.
         let isDone = others.allSatisfy { machine in
             let tables = machine.process!.loop.node.reporter.status(now: self.world.uptime).tables
@@ -271,7 +271,7 @@ final class SimulationRun: WorldObserver {
     }
 
     private func reconcileReplicaLater(_ region: Int) {
-        self.world.after(.milliseconds(300)) { [unowned self] in
+        self.world.schedule(after: .milliseconds(300)) { [unowned self] in
             self.isChanging[region] = false
             self.reconcileReplica(region)
         }
@@ -279,7 +279,7 @@ final class SimulationRun: WorldObserver {
 
     private func scheduleFlushes() {
         for machine in self.world.machines {
-            let at = self.world.now + self.random.below(.seconds(2))
+            let at = self.world.now + self.random.next(below: .seconds(2))
             self.world.eventQueue.schedule(.flushDisk, machine.index, at: at)
         }
     }
@@ -289,7 +289,7 @@ final class SimulationRun: WorldObserver {
     /// Stops injecting faults, heals a core of regions, and requires it to serve.
     private func runLivenessPhase() {
         self.phase = .liveness
-        self.clients.source.skipsNone = true
+        self.clients.generator.skipsNone = true
         if self.scenario.capacity != nil { self.world.set(capacity: nil) }
         self.injector.stopInjecting()
         self.churn?.stop()
@@ -297,11 +297,11 @@ final class SimulationRun: WorldObserver {
         self.vectors?.stop()
         self.repartitions?.stop()
         self.backups?.stop()
-        let core = self.chooseCoreRegions()
-        self.injector.heal(core: core)
+        let core = self.chooseRegionsToHeal()
+        self.injector.healFaults(inRegions: core)
         let names = core.map { self.world.plan.regions[$0].name }.joined(separator: ", ")
         self.logFault(isHeal: true, "faults are frozen; healed: \(names)")
-        guard self.awaitSurvivor() else { return }
+        guard self.waitForSoleReplica() else { return }
         let began = self.world.now
         let workload = self.scenario.workload
         let holders = core.filter(self.finalRegions.contains)
@@ -311,40 +311,40 @@ final class SimulationRun: WorldObserver {
         let (timeout, step) = (self.scenario.livenessTimeout, Nanoseconds.milliseconds(100))
         let inTime = "within \(timeout.seconds) after the faults were healed there"
         var message = "\(names): requests do not succeed \(inTime)"
-        let serves = self.require(within: timeout, every: step, or: message) {
+        let serves = self.waitOrFail(within: timeout, every: step, message: message) {
             let unserved = active.filter { self.clients.servedAt[$0] <= began }
             // At a low rate, a region's clients may send nothing before the timeout.
             if self.world.now.since(began) > .seconds(10) { unserved.forEach(self.clients.sendLivenessProbe) }
             return unserved.isEmpty
-                && holders.allSatisfy { self.world.serves(WorkloadRequestBuilder.table, in: $0) }
+                && holders.allSatisfy { self.world.isTableAvailable(WorkloadRequestBuilder.table, in: $0) }
         }
         guard serves else { return }
         // Rebuilds must finish under load, without depending on a quiet period.
         message =
             "\(names): replicas are not rebuilt within \(timeout.seconds) while clients write"
-        let isFilled = self.require(within: timeout, every: step, or: message) {
-            core.allSatisfy(self.world.isRebuilt)
+        let isFilled = self.waitOrFail(within: timeout, every: step, message: message) {
+            core.allSatisfy(self.world.areReplicasRebuilt)
         }
         guard isFilled else { return }
         self.clients.stop()
         _ = self.wait(.seconds(20), every: step) { self.clients.waitingCount == 0 }
-        self.clients.abandonAll()
+        self.clients.abandonPendingRequests()
         message = "\(names): acknowledged writes are not in all of these regions \(inTime)"
-        let isPassedOn = self.require(within: timeout, every: step, or: message) {
-            self.world.backlog(among: core) == 0
+        let isPassedOn = self.waitOrFail(within: timeout, every: step, message: message) {
+            self.world.replicationBacklog(among: core) == 0
         }
         guard isPassedOn else { return }
         self.checkIndexes(in: holders)
     }
 
     /// Picks all regions half of the time, or else a random subset that includes one with clients.
-    private func chooseCoreRegions() -> [Int] {
+    private func chooseRegionsToHeal() -> [Int] {
         let all = Array(self.world.plan.regions.indices)
         guard all.count > 1, self.random.chance(1, outOf: 2) else { return all }
         var core = all.filter { _ in self.random.chance(2, outOf: 3) }
         let active = self.scenario.workload.regions
         if !core.contains(where: active.contains) {
-            core.append(self.random.one(of: active))
+            core.append(self.random.pick(from: active))
         }
         // One region of a strong table cannot serve, and it takes all of them to dissolve it.
         if let strong = self.scenario.strong, core.count < 2 || strong.dissolvesAt != nil {
@@ -357,29 +357,29 @@ final class SimulationRun: WorldObserver {
 
     private func runConvergencePhase() {
         self.phase = .agreement
-        self.injector.heal(core: nil)
+        self.injector.healFaults(inRegions: nil)
         self.logFault(isHeal: true, "everything is healed")
         let all = self.finalRegions
         self.waitForIdleCaches()
         if let disassociator, !self.hasFailed {
             let message = "a disassociation did not complete after the faults were healed"
-            self.require(within: self.scenario.livenessTimeout, or: message) { disassociator.isComplete }
+            self.waitOrFail(within: self.scenario.livenessTimeout, message: message) { disassociator.isComplete }
         }
         let groups = [all] + (self.disassociator?.departing.map { [$0] } ?? [])
         guard !self.hasFailed, groups.allSatisfy(self.waitForConvergence) else { return }
-        for machine in self.world.machines { self.checkStored(machine) }
-        if let text = self.churn?.receipts?.violation(in: self.world) { return self.fail(.tables, text) }
+        for machine in self.world.machines { self.checkDiskContents(machine) }
+        if let text = self.churn?.receipts?.findViolation(in: self.world) { return self.recordFailure(.tables, text) }
         if let bank = self.bank, !self.wait(self.scenario.livenessTimeout, until: bank.pollFinalAudit) {
-            return self.fail(.liveness, "the accounts cannot be read in one transaction")
+            return self.recordFailure(.liveness, "the accounts cannot be read in one transaction")
         }
-        self.verifyVectors()
+        self.verifyVectorIndexes()
         self.verifyBackups()
         self.checkFinalQueries()
         // A write whose client gave up may have been applied meanwhile.
         guard groups.allSatisfy(self.waitForConvergence) else { return }
         // The repair after a disassociation sends items again, and can repeat their conflicts.
         if self.targeted != nil, self.disassociator == nil, let text = self.world.repeatedConflict {
-            return self.fail(.invariant, text)
+            return self.recordFailure(.invariant, text)
         }
         self.recordFinalStates()
     }
@@ -388,28 +388,28 @@ final class SimulationRun: WorldObserver {
         let agrees = self.wait(self.scenario.livenessTimeout, every: .milliseconds(200)) {
             // A removal that seemed lost with its node may take effect when the node restarts.
             for case .rejoin(let region) in self.scenario.faults.map(\.fault)
-            where !self.world.serves(WorkloadRequestBuilder.table, in: region) {
+            where !self.world.isTableAvailable(WorkloadRequestBuilder.table, in: region) {
                 self.reconcileReplica(region)
             }
-            return !self.isChanging.contains(true) && self.clients.lateWrites.isEmpty
-                && all.allSatisfy { self.world.serves(WorkloadRequestBuilder.table, in: $0) }
+            return !self.isChanging.contains(true) && self.clients.delayedWrites.isEmpty
+                && all.allSatisfy { self.world.isTableAvailable(WorkloadRequestBuilder.table, in: $0) }
                 && self.world.plan.regions.indices.allSatisfy(self.world.isFullyReplicated)
                 && self.strong?.violation == nil
-                && self.world.backlog(among: all) == 0
+                && self.world.replicationBacklog(among: all) == 0
                 && self.world.hasConverged(on: WorkloadRequestBuilder.table, in: all)
                 && self.world.machines.allSatisfy { !$0.isSyncing }
-                && self.world.agreesOnTransactions(in: all) && self.ringViolation == nil
+                && self.world.transactionStatesMatch(in: all) && self.ringViolation == nil
                 && self.world.unfinishedRepartition(in: all) == nil
                 // These two read whole streams, so they come last.
-                && self.tableViolation(in: all) == nil && self.churn?.violation == nil
+                && self.findTableViolation(in: all) == nil && self.churn?.violation == nil
         }
-        if !agrees { self.fail(.convergence, self.describeDivergence(all)) }
+        if !agrees { self.recordFailure(.convergence, self.describeDivergence(all)) }
         return agrees
     }
 
     private var ringViolation: String? {
-        self.world.ringViolation(
-            tablesStay: self.churn == nil && self.backups == nil && self.vectors == nil
+        self.world.findRingViolation(
+            noTablesDeleted: self.churn == nil && self.backups == nil && self.vectors == nil
                 && self.scenario.workload.table.indexes.isEmpty
                 && self.scenario.strong?.dissolvesAt == nil
                 && !self.scenario.faults.contains { $0.fault.kind == .rejoin }
@@ -423,36 +423,36 @@ final class SimulationRun: WorldObserver {
             let name = self.world.plan.regions[region].name
             if !self.world.isFullyReplicated(region) { parts.append("\(name) lacks replicas") }
             guard regions.contains(region) else { continue }
-            if !self.world.serves(table, in: region) { parts.append("\(name) is unavailable") }
+            if !self.world.isTableAvailable(table, in: region) { parts.append("\(name) is unavailable") }
             if self.isChanging[region] {
                 parts.append(
                     "\(name) still \(self.leaves[region] == 0 ? "joins" : "leaves") the table"
                 )
             }
-            if self.world.digest(of: table, in: region) == nil {
+            if self.world.tableDigest(of: table, in: region) == nil {
                 parts.append("replicas in \(name) differ")
             }
         }
-        let backlog = self.world.backlog(among: regions)
+        let backlog = self.world.replicationBacklog(among: regions)
         if backlog > 0 { parts.append("\(backlog) changes are not acknowledged") }
-        if let fault = self.tableViolation(in: regions) ?? self.churn?.violation { parts.append(fault) }
+        if let fault = self.findTableViolation(in: regions) ?? self.churn?.violation { parts.append(fault) }
         if let fault = self.ringViolation ?? self.strong?.violation { parts.append(fault) }
-        if !self.world.agreesOnTransactions(in: regions) {
+        if !self.world.transactionStatesMatch(in: regions) {
             parts.append("replicas disagree about transactions")
         }
         if let text = self.world.unfinishedRepartition(in: regions) { parts.append(text) }
         if parts.isEmpty { parts.append("regions hold different items") }
-        parts += self.world.differences(in: regions, max: 3)
+        parts += self.world.describeDivergentKeys(in: regions, max: 3)
         return "no convergence within \(self.scenario.livenessTimeout.seconds) after all faults were "
             + "healed: " + parts.joined(separator: "; ")
     }
 
     // MARK: WorldObserver
 
-    func handleEvent(_ kind: SimulationEventQueue.Kind, _ number: Int) {
+    func handleScheduledEvent(_ kind: SimulationEventQueue.Kind, id number: Int) {
         switch kind {
-        case .request: self.clients.dispatch(UInt64(number))
-        case .arrival: self.clients.handleArrival()
+        case .request: self.clients.dispatchRequest(UInt64(number))
+        case .arrival: self.clients.startNextOperation()
         case .deadline: self.clients.expireRequests()
         case .retry: self.clients.sendRetry(UInt64(number))
         case .faultBegins: self.injector.startFault(number)
@@ -463,32 +463,32 @@ final class SimulationRun: WorldObserver {
         }
     }
 
-    func didRespond(_ id: RequestID, by machine: Machine, _ response: OperationOutcome) {
+    func didRespond(_ id: RequestID, by machine: SimulatedMachine, _ response: OperationOutcome) {
         self.clients.handleResponse(id, by: machine, response)
-        if let text = self.clients.violations.first { self.fail(.availability, text) }
-        if let text = self.bank?.violation { self.fail(.money, text) }
-        if let text = self.vectors?.error { self.fail(.index, text) }
+        if let text = self.clients.violations.first { self.recordFailure(.availability, text) }
+        if let text = self.bank?.violation { self.recordFailure(.money, text) }
+        if let text = self.vectors?.error { self.recordFailure(.index, text) }
         if self.options.checksInvariants, let text = self.churn?.responseViolation {
-            self.fail(.tables, text)
+            self.recordFailure(.tables, text)
         }
     }
 
-    func didFinishTurn(_ machine: Machine) {
-        self.sampleTurn(of: machine)
+    func didFinishTurn(_ machine: SimulatedMachine) {
+        self.sampleReplicaChanges(on: machine)
         guard self.options.checksInvariants else { return }
-        self.checks.checkTurn(of: machine, in: self.world)
+        self.checks.checkInvariants(on: machine, in: self.world)
         if let text = self.checks.violations.first ?? self.world.rejections.first {
-            return self.fail(.invariant, text)
+            return self.recordFailure(.invariant, text)
         }
-        if let text = self.churn?.checkTurn(of: machine) { return self.fail(.tables, text) }
-        if let text = self.strong?.quorum.checkTurn(of: machine, in: self.world) {
-            return self.fail(.invariant, text)
+        if let text = self.churn?.checkInvariants(on: machine) { return self.recordFailure(.tables, text) }
+        if let text = self.strong?.quorum.checkCommitsDurable(on: machine, in: self.world) {
+            return self.recordFailure(.invariant, text)
         }
         self.turnsChecked += 1
         guard let process = machine.process, !machine.disk.isCorrupt else { return }
         let isSample = self.turnsChecked % 512 == 0
-        if self.turnsChecked % 256 == 0 { self.sampleLocalIndexes(machine) }
-        if self.turnsChecked.isTurnToReadStreams { self.sampleStreams(machine) }
+        if self.turnsChecked % 256 == 0 { self.checkLocalIndexes(on: machine) }
+        if self.turnsChecked.isTurnToReadStreams { self.checkStreams(on: machine) }
         let checked = process.checkedCatalog
         process.checkedCatalog = process.loop.withNode { $0.catalogVersion }
         let broken = process.loop.withNode { [turns = self.turnsChecked] node in
@@ -497,55 +497,55 @@ final class SimulationRun: WorldObserver {
                 : node.checkTurn(checkedCatalog: checked)
         }
         if let text = broken.first {
-            self.fail(.invariant, "\(self.world.name(machine.index)): \(text)")
+            self.recordFailure(.invariant, "\(self.world.nodeName(machine.index)): \(text)")
         }
     }
 
     /// Records a turn's decisions before it sends or persists anything, as the real host does.
-    func willCommitTurn(_ machine: Machine) {
-        if self.options.checksInvariants, let text = self.clocks.checkTurn(of: machine, in: self.world) {
-            self.fail(.invariant, text)
+    func willCommitTurn(_ machine: SimulatedMachine) {
+        if self.options.checksInvariants, let text = self.clocks.checkTimestampDrift(of: machine, in: self.world) {
+            self.recordFailure(.invariant, text)
         }
         guard let process = machine.process, self.options.keepsHistory else { return }
-        self.recordDeliveries(machine)
+        self.recordTriggerDeliveries(on: machine)
         for record in process.loop.node.takeSweepRecords() {
             let number = self.clients.recordTTLDelete(record, in: machine.region)
-            self.sweeps.recordSweep(record, operation: number)
+            self.sweeps.recordTTLDelete(record, operation: number)
         }
     }
 
     /// Records applied versions once they are durable, as the real host does.
-    func didCommitTurn(_ machine: Machine) {
-        if self.options.keepsHistory { self.recordApplied(machine) }
+    func didCommitTurn(_ machine: SimulatedMachine) {
+        if self.options.keepsHistory { self.recordAppliedVersions(on: machine) }
     }
 
-    func processDied(_ machine: Machine) {
-        self.world.sampler?.forget(machine)
+    func processDied(_ machine: SimulatedMachine) {
+        self.world.sampler?.forgetReplicas(on: machine)
         self.world.sampler?.recordEvent(.dies, node: machine.index, at: self.world.now)
-        self.checks.forget(machine)
-        self.world.functions.abandon(on: machine.index)
+        self.checks.forgetReplicas(on: machine)
+        self.world.functions.abandonCalls(on: machine.index)
         self.clients.failRequests(on: machine)
         guard let failure = machine.failure else { return }
         if self.options.checksInvariants, !machine.disk.isCorrupt {
-            let name = self.world.name(machine.index)
-            self.fail(.invariant, "\(name): an undamaged disk failed: \(failure.message)")
+            let name = self.world.nodeName(machine.index)
+            self.recordFailure(.invariant, "\(name): an undamaged disk failed: \(failure.message)")
         }
-        self.injector.storeFailed(machine)
+        self.injector.scheduleDiskReplacement(machine)
     }
 
     /// Checks everything on a machine's disk, after each start and at the end.
-    private func checkStored(_ machine: Machine) {
+    private func checkDiskContents(_ machine: SimulatedMachine) {
         guard self.options.checksInvariants, let process = machine.process else { return }
         let broken = process.loop.node.reporter.checkStored()
         guard let text = broken.first else { return }
-        self.fail(.invariant, "\(self.world.name(machine.index)): \(text)")
+        self.recordFailure(.invariant, "\(self.world.nodeName(machine.index)): \(text)")
     }
 
-    func processStarted(_ machine: Machine) {
+    func processStarted(_ machine: SimulatedMachine) {
         self.world.sampler?.recordEvent(.starts, node: machine.index, at: self.world.now)
         self.sampleStoredItems(machine)
-        self.checkStored(machine)
-        self.injector.sendPermission(to: machine)
+        self.checkDiskContents(machine)
+        self.injector.sendReplicationPermission(to: machine)
         self.targeted?.processStarted(machine)
         let paused = self.injector.pausedDestinations(of: Int(machine.region.rank))
         guard !paused.isEmpty else { return }
@@ -559,19 +559,19 @@ final class SimulationRun: WorldObserver {
             self.world.sampler?.recordEvent(.note(text), at: self.world.now)
         }
         guard self.clients.history != nil else { return }
-        let name = self.clients.history!.names.text(text)
+        let name = self.clients.history!.names.internString(text)
         let note = HistoryNote(name, time: self.world.now.nanoseconds)
         self.clients.history!.append(isHeal ? .heal(note) : .fault(note))
     }
 
     /// Combines one more draw from every generator, to detect runs that drew differently.
-    func randomFingerprint() -> UInt64 {
+    func rngChecksum() -> UInt64 {
         let parts = [
-            self.churn?.randomFingerprint(), self.bank?.randomFingerprint(), self.repartitions?.randomFingerprint(),
+            self.churn?.rngChecksum(), self.bank?.rngChecksum(), self.repartitions?.rngChecksum(),
             self.backups?.requests.random.next(), self.caches?.scheduler.random.next(),
-            self.vectors?.randomFingerprint(),
+            self.vectors?.rngChecksum(),
         ]
-        let own = self.random.next() ^ self.clients.randomFingerprint() ^ self.world.randomFingerprint()
+        let own = self.random.next() ^ self.clients.rngChecksum() ^ self.world.rngChecksum()
         return parts.reduce(own) { $0 ^ ($1 ?? 0) }
     }
 }

@@ -2,9 +2,9 @@ import Primitives
 
 /// Random choices that consume one draw each.
 extension SplitMix64 {
-    mutating func number(below bound: Int) -> Int { Int(self.below(UInt64(bound))) }
+    mutating func nextInt(below bound: Int) -> Int { Int(self.next(below: UInt64(bound))) }
 
-    mutating func one<Element>(of choices: [Element]) -> Element {
-        choices[self.number(below: choices.count)]
+    mutating func pick<Element>(from choices: [Element]) -> Element {
+        choices[self.nextInt(below: choices.count)]
     }
 }

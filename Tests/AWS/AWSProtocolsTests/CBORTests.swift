@@ -10,7 +10,7 @@ func bytes(hex: String) -> [UInt8] {
 @Suite("CBOR") struct CBORTests {
     private func read(_ hex: String) throws(CBORError) -> CBOR {
         var reader = CBORReader(bytes(hex: hex)[...])
-        return try reader.next()
+        return try reader.readNextItem()
     }
 
     static let shortest: [(String, CBOR)] = [

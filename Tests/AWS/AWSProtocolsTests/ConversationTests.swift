@@ -6,8 +6,8 @@ import Testing
     private static let model = ServiceModel(
         namespace: "com.example",
         xmlNamespace: "urn:x",
-        times: ["Times"],
-        maps: ["Map"],
+        timestampMembers: ["Times"],
+        mapMembers: ["Map"],
         errorShapes: ["Old": "NewException"]
     )
 
@@ -29,7 +29,7 @@ import Testing
 
     @Test func xmlHasTimesMapsAndEscapes() {
         let output: JSONValue = ["Times": [60], "Map": ["p99": .real(2)], "Text": "<a&b>"]
-        let body = self.query("Action=Get").reply(output, id: "1").body
+        let body = self.query("Action=Get").makeReply(output, requestID: "1").body
         #expect(
             String(decoding: body, as: UTF8.self)
                 == "<GetResponse xmlns=\"urn:x\"><GetResult><Times><member>1970-01-01T00:01:00Z"
@@ -41,7 +41,7 @@ import Testing
 
     /// Typed SDKs refuse an integer where the model has a double, and a time without its tag.
     @Test func cborKeepsIntegersDoublesAndTimesApart() {
-        let body = self.cbor("").reply(["n": 2, "x": .real(2), "Times": [60]], id: "1").body
+        let body = self.cbor("").makeReply(["n": 2, "x": .real(2), "Times": [60]], requestID: "1").body
         #expect(body == bytes(hex: "a3 616e 02 6178 fb4000000000000000 6554696d6573 81 c1183c"))
     }
 
@@ -54,7 +54,7 @@ import Testing
 
     @Test func anErrorHasItsShapeAndItsOldCode() {
         let talk = MultiProtocolCall(ServiceCall(region: "r", target: "S.Get"), Self.model)
-        let reply = talk.reply(ServiceFailure("Old", "no"), id: "1")
+        let reply = talk.makeErrorReply(ServiceFailure("Old", "no"), requestID: "1")
         #expect(reply.json == ["__type": "com.example#NewException", "message": "no"])
         #expect(reply.headers == [ServiceCall.Parameter("x-amzn-query-error", "Old;Sender")])
     }
@@ -68,7 +68,7 @@ import Testing
     ]
 
     @Test(arguments: times) func timesAreRead(text: String, seconds: Double?) {
-        #expect(CivilTime.seconds(iso: text) == seconds)
-        if let seconds { #expect(CivilTime.seconds(iso: CivilTime.iso(seconds)) == seconds) }
+        #expect(CivilTime.parseISO8601(text) == seconds)
+        if let seconds { #expect(CivilTime.parseISO8601(CivilTime.formatISO8601(seconds)) == seconds) }
     }
 }

@@ -39,7 +39,7 @@ import Testing
 
     @Test("of items only keys and names are kept", arguments: Self.parameters)
     func values(_ row: Row) throws {
-        let kept = AuditParameters.forDataEvent(try Scene.json(row.testDescription)) {
+        let kept = AuditRedactor.redactDataEvent(try Scene.json(row.testDescription)) {
             $0 == "Things" ? ["pk", "sk"] : []
         }
         let expected = row.expected.replacingOccurrences(of: "*", with: "***(Redacted)")
@@ -48,11 +48,11 @@ import Testing
 
     @Test("the values of an export's filter are not kept") func control() throws {
         let json = try Scene.json(#"{"FilterSpecification":{$VALUES:{":a":{"S":"hidden"}}}}"#)
-        #expect(Scene.text(AuditParameters.forManagementEvent(json)) == #"{"filterSpecification":{}}"#)
+        #expect(Scene.text(AuditRedactor.redactManagementEvent(json)) == #"{"filterSpecification":{}}"#)
     }
 
     static func record(_ request: String, status: Int = 200, response: String = "{}") throws
-        -> TrailRecord
+        -> AuditTrailRecord
     {
         var event = AuditEvent(
             service: "dynamodb",
@@ -62,8 +62,8 @@ import Testing
         )
         event.isDataEvent = true
         event.requiredPermissions = try Scene.hearing(request).requestedPermissions
-        let json = event.record(id: "1", status: status, body: .init(response.utf8), requestID: "2")
-        return try #require(TrailRecord(json.serialized()[...]))
+        let json = event.makeTrailRecord(id: "1", status: status, body: .init(response.utf8), requestID: "2")
+        return try #require(AuditTrailRecord(json.serialized()[...]))
     }
 
     @Test("no answer brings an item into a record") func responses() throws {
@@ -94,14 +94,14 @@ import Testing
         #expect(statements.count == 5)
         let user = try Scene.user(statements.map(Scene.text).joined(separator: ","))
         for request in called + [#"DescribeStream {"StreamArn":"$STREAM"}"#, bulk + "2\"}"] {
-            #expect(try Scene.hearing(request).rejection(of: user) == nil, "\(request)")
+            #expect(try Scene.hearing(request).denialError(for: user) == nil, "\(request)")
         }
         let others = [
             "Scan {$TABLE}", #"Scan {$TABLE,"IndexName":"ByBoth"}"#, "DeleteItem {$TABLE,$KEY}",
             #"GetItem {"TableName":"Third",$KEY}"#,
         ]
         for request in others {
-            #expect(try Scene.hearing(request).rejection(of: user) != nil, "\(request)")
+            #expect(try Scene.hearing(request).denialError(for: user) != nil, "\(request)")
         }
     }
 }

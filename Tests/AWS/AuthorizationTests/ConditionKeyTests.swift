@@ -79,7 +79,7 @@ import Testing
     @Test("a request gives its keys their values", arguments: Self.rows)
     func keys(_ row: Row) throws {
         let told = try Scene.hearing(row.testDescription)
-            .explanation(for: try Scene.user(Scene.allowAll))
+            .explainDecision(for: try Scene.user(Scene.allowAll))
         var needs: [String] = []
         for need in told["needs"]?.array ?? [] {
             let keys = (need["keys"]?.members ?? []).map { key -> String in
@@ -119,7 +119,7 @@ import Testing
                  "Condition":{"ForAnyValue:StringEquals":{"\(parts[0])":"\(value)"}}}
                 """
             )
-            let isAllowed = try Scene.hearing(row.testDescription).rejection(of: user) == nil
+            let isAllowed = try Scene.hearing(row.testDescription).denialError(for: user) == nil
             #expect(isAllowed == (value != "other"))
         }
     }

@@ -33,7 +33,7 @@ import Testing
             guard let glance = FastPathAuthorizer(operation, body: body, in: bytes, region: "us-east-1"),
                 glance.locator.identifier == .name("Things")
             else { return false }
-            return glance.allows(user, self.table, self.shortlists)
+            return glance.allows(user, on: self.table, cache: self.shortlists)
         }
 
         mutating func hears(_ request: String, of user: Identity) throws -> Bool {
@@ -44,7 +44,7 @@ import Testing
                 tables: call.tableLocators.map { $0?.identifier == .name("Things") ? self.table : nil },
                 RequestOrigin(now: WallTime(seconds: 1), address: "10.0.0.1", userAgent: nil)
             )
-            return hearing.rejection(of: user, &self.shortlists) == nil
+            return hearing.denialError(for: user, cache: &self.shortlists) == nil
         }
     }
 

@@ -33,7 +33,7 @@ import Testing
             // A node would refuse it too.
             return
         }
-        #expect(hearing.rejection(of: user)?.message.hasSuffix("identity-based policy") == true)
+        #expect(hearing.denialError(for: user)?.message.hasSuffix("identity-based policy") == true)
     }
 
     @Test("one key of somebody else's refuses a whole transaction") func leadingKeys() throws {
@@ -46,7 +46,7 @@ import Testing
         func rejection(_ keys: [String]) throws -> String? {
             let puts = keys.map { #"{"Put":{$TABLE,"Item":{"pk":{"S":"\#($0)"}}}}"# }
             let body = #"{"TransactItems":[\#(puts.joined(separator: ","))]}"#
-            return try Scene.hearing("TransactWriteItems " + body).rejection(of: user)?.message
+            return try Scene.hearing("TransactWriteItems " + body).denialError(for: user)?.message
         }
         #expect(try rejection(["ann"]) == nil)
         let expected = """
@@ -61,18 +61,18 @@ import Testing
     func unreadablePolicy() throws {
         let root = try #require(Keyring().identity(named: "root"))
         let scan = try Scene.hearing(#"Scan {$TABLE,"IndexName":"ByOwner"}"#, policy: "{}")
-        #expect(scan.rejection(of: root)?.message.hasSuffix("resource-based policy") == true)
+        #expect(scan.denialError(for: root)?.message.hasSuffix("resource-based policy") == true)
         let delete = try Scene.hearing(#"DeleteResourcePolicy {"ResourceArn":"$ARN"}"#, policy: "")
-        #expect(delete.rejection(of: root) == nil)
-        #expect(delete.rejection(of: try Scene.user(Scene.allowAll)) != nil)
+        #expect(delete.denialError(for: root) == nil)
+        #expect(delete.denialError(for: try Scene.user(Scene.allowAll)) != nil)
     }
 
     @Test("nobody locks themselves out without saying so") func lockingOut() throws {
         let user = try Scene.user(Scene.allowAll)
         let start = #"PutResourcePolicy {"ResourceArn":"$ARN","Policy":"# + NeedTests.policy
-        let rejection = try Scene.hearing(start + "}").rejection(of: user)
+        let rejection = try Scene.hearing(start + "}").denialError(for: user)
         #expect(rejection?.message.hasPrefix("The new resource policy will not allow you") == true)
         let confirmed = try Scene.hearing(start + #","ConfirmRemoveSelfResourceAccess":true}"#)
-        #expect(confirmed.rejection(of: user) == nil)
+        #expect(confirmed.denialError(for: user) == nil)
     }
 }

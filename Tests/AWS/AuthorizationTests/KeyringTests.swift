@@ -54,7 +54,7 @@ import Testing
         for (name, expected) in [("K", [true, false, false]), ("r", [true, true, false])] {
             let identity = try #require(keyring.identity(named: name))
             let allowed = try ["Scan {$TABLE}", "ListTables {}", "DeleteTable {$TABLE}"].map {
-                try Scene.hearing($0).rejection(of: identity) == nil
+                try Scene.hearing($0).denialError(for: identity) == nil
             }
             #expect(allowed == expected)
         }

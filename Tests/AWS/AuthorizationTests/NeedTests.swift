@@ -161,6 +161,6 @@ import Testing
         let hearing = try Scene.hearing(row.testDescription)
         #expect(hearing.requestedPermissions.map { "\($0.action) \($0.resource)" } == expected)
         let stranger = try Scene.user(#"{"Effect":"Allow","Action":"s3:*","Resource":"*"}"#)
-        #expect(hearing.rejection(of: stranger)?.kind == .accessDenied)
+        #expect(hearing.denialError(for: stranger)?.kind == .accessDenied)
     }
 }

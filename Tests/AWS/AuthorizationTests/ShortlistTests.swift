@@ -22,7 +22,7 @@ import Testing
         let body = Array(Scene.expanded(String(request.dropFirst(name.count))).utf8)
         let call = try AuthorizationRequest(operation, body: body.indices, in: body, region: "us-east-1")
         let circumstances = RequestOrigin(now: WallTime(seconds: 1), address: nil, userAgent: nil)
-        return RequestAuthorizer(call, tables: try #require(call.tables { _ in table }), circumstances)
+        return RequestAuthorizer(call, tables: try #require(call.resolveTableMetadata { _ in table }), circumstances)
     }
 
     @Test("no answer depends on what was asked before") func agreesWithFresh() throws {
@@ -54,8 +54,8 @@ import Testing
         var allowed = 0
         for hearing in hearings + hearings.reversed() {
             for user in users {
-                let rejection = hearing.rejection(of: user, &shortlists)
-                #expect(rejection == hearing.rejection(of: user))
+                let rejection = hearing.denialError(for: user, cache: &shortlists)
+                #expect(rejection == hearing.denialError(for: user))
                 if rejection == nil { allowed += 1 }
             }
         }
@@ -77,8 +77,8 @@ import Testing
             """
         )
         let key = String(repeating: "a", count: 2_000)
-        #expect(try Self.transaction(of: 2, key: key).rejection(of: user) == nil)
-        let rejection = try Self.transaction(of: 100, key: key).rejection(of: user)
+        #expect(try Self.transaction(of: 2, key: key).denialError(for: user) == nil)
+        let rejection = try Self.transaction(of: 100, key: key).denialError(for: user)
         #expect(rejection?.message.contains("steps to evaluate") == true)
     }
 
@@ -87,6 +87,6 @@ import Testing
         let user = try Scene.user(
             #"{"Effect":"Allow","Action":"*","Resource":[\#(others)"$ARN"]}"#
         )
-        #expect(try Self.transaction(of: 100).rejection(of: user) == nil)
+        #expect(try Self.transaction(of: 100).denialError(for: user) == nil)
     }
 }

@@ -25,8 +25,8 @@ extension Rig {
         )
         #expect(failures.isEmpty)
         return self.scaling.policySummaries(of: "orders").map { note in
-            "\(note["IndexName"]?.string ?? "table") \(note.count("MinimumUnits"))-"
-                + "\(note.count("MaximumUnits")) at \(note.count("TargetHundredths") / 100)"
+            "\(note["IndexName"]?.string ?? "table") \(note.uint64Member("MinimumUnits"))-"
+                + "\(note.uint64Member("MaximumUnits")) at \(note.uint64Member("TargetHundredths") / 100)"
         }
     }
 
@@ -74,7 +74,7 @@ extension Rig {
         try rig.ask("DeregisterScalableTarget")
         let (saved, now) = (rig.scaling.saved, rig.now)
         rig.scaling = AutoScaling(region: "us-east-1", seed: 2)
-        rig.scaling.restore(saved, at: now)
+        rig.scaling.restoreState(saved, at: now)
         rig.addIndex("by-day", writes: 3)
         #expect(rig.setUp().isEmpty)
         rig.table?.onDemandSince = "2"

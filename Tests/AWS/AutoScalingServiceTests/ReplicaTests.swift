@@ -15,7 +15,7 @@ import Testing
         ]
         return [
             "MinimumUnits": .integer(min), "MaximumUnits": 50,
-            "ScalingPolicyUpdate": policy.adding(tracking),
+            "ScalingPolicyUpdate": policy.addingMembers(tracking),
         ]
     }
 
@@ -43,8 +43,8 @@ import Testing
 
     @Test("writes are scaled in every region, reads in the one that is named") func regions() throws
     {
-        let input = Self.writes(Self.settings()).adding(Self.reads(in: "eu-west-1"))
-        let plan = try Self.rig().scaling.plan(input, of: "orders")
+        let input = Self.writes(Self.settings()).addingMembers(Self.reads(in: "eu-west-1"))
+        let plan = try Self.rig().scaling.planReplicaScaling(input, of: "orders")
         #expect(plan.map(\.region) == ["eu-west-1", "us-east-1", "eu-west-1"])
     }
 
@@ -52,8 +52,8 @@ import Testing
     func life() throws {
         var rig = Self.rig()
         func names(_ rig: inout Rig, after settings: JSONValue) throws -> [String] {
-            let plan = try rig.scaling.plan(Self.writes(settings), of: "orders")
-            try rig.scaling.apply(plan[1], &rig.watch, at: rig.now)
+            let plan = try rig.scaling.planReplicaScaling(Self.writes(settings), of: "orders")
+            try rig.scaling.applyReplicaScaling(plan[1], &rig.watch, at: rig.now)
             rig.pass(minutes: 1)
             return rig.scaling.policySummaries(of: "orders").compactMap { $0["PolicyName"]?.string }
         }
@@ -69,24 +69,24 @@ import Testing
         ([:], "at least one update parameter must be specified."),
         (["ReplicaUpdates": [["RegionName": "us-east-1"]]], "specified for region: ‘us-east-1’."),
         (Self.writes([:]), "'MaximumUnits', 'ScalingPolicyUpdate', 'MinimumUnits' are required"),
-        (Self.writes(Self.off.adding(["MinimumUnits": 1])), "'MinimumUnits' must be left blank"),
+        (Self.writes(Self.off.addingMembers(["MinimumUnits": 1])), "'MinimumUnits' must be left blank"),
         (Self.writes(Self.settings(min: 51)), "Maximum capacity cannot be less than minimum"),
         (Self.writes(Self.settings(target: 91)), "must be between '10.0' and '90.0'"),
         (Self.reads(in: "us-east-1", "us-east-1"), "‘[us-east-1]’ were specified more than once."),
         (Self.reads(in: "us-west-2"), "no replica in ‘us-west-2’"),
         (
-            ["GlobalSecondaryIndexUpdates": [Self.writes(Self.off).adding(["IndexName": "nope"])]],
+            ["GlobalSecondaryIndexUpdates": [Self.writes(Self.off).addingMembers(["IndexName": "nope"])]],
             "indexes with names: ‘[nope]’ do not exist."
         ),
         (
-            Self.writes(Self.settings().adding(["AutoScalingRoleArn": "arn:aws:iam::1:role/mine"])),
+            Self.writes(Self.settings().addingMembers(["AutoScalingRoleArn": "arn:aws:iam::1:role/mine"])),
             "iam:PassRole on resource: arn:aws:iam::1:role/mine."
         ),
     ]
 
     @Test("is refused", arguments: Self.rejections) func refused(input: JSONValue, part: String) {
         let failure = #expect(throws: ServiceFailure.self) {
-            try Self.rig().scaling.plan(input, of: "orders")
+            try Self.rig().scaling.planReplicaScaling(input, of: "orders")
         }
         #expect(failure?.message.contains(part) == true, "\(failure?.message ?? "")")
     }
@@ -97,23 +97,23 @@ import Testing
         rig.table?.creatingIndexes = ["new"]
         rig.look()
         let input: JSONValue = [
-            "GlobalSecondaryIndexUpdates": [Self.writes(Self.off).adding(["IndexName": "new"])]
+            "GlobalSecondaryIndexUpdates": [Self.writes(Self.off).addingMembers(["IndexName": "new"])]
         ]
         let failure = #expect(throws: ServiceFailure.self) {
-            try rig.scaling.plan(input, of: "orders")
+            try rig.scaling.planReplicaScaling(input, of: "orders")
         }
         #expect(failure?.code == "ResourceNotFoundException")
         rig.table?.creatingIndexes = []
         rig.look()
-        #expect(try rig.scaling.plan(input, of: "orders").count == 2)
+        #expect(try rig.scaling.planReplicaScaling(input, of: "orders").count == 2)
     }
 
     @Test("on demand it can only be disabled") func onDemand() throws {
         let scaling = Self.rig(isOnDemand: true).scaling
         let failure = #expect(throws: ServiceFailure.self) {
-            try scaling.plan(Self.writes(Self.settings()), of: "orders")
+            try scaling.planReplicaScaling(Self.writes(Self.settings()), of: "orders")
         }
         #expect(failure?.message.contains("'EU-WEST-1', 'US-EAST-1' BillingMode is Pay") == true)
-        #expect(try scaling.plan(Self.writes(Self.off), of: "orders").count == 2)
+        #expect(try scaling.planReplicaScaling(Self.writes(Self.off), of: "orders").count == 2)
     }
 }

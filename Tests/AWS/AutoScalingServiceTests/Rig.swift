@@ -8,7 +8,7 @@ import Primitives
 struct Rig {
     /// Monday, 2027-01-04, at midnight.
     static let start = 1_799_020_800
-    static let key = ScalingKey(table: "orders", isWrite: true)
+    static let key = ScalableTargetKey(table: "orders", isWrite: true)
 
     var scaling = AutoScaling(region: "us-east-1", seed: 1)
     var watch = CloudWatch(region: "us-east-1")
@@ -36,7 +36,7 @@ struct Rig {
     mutating func ask(_ operation: String, _ input: JSONValue = [:]) throws(ServiceFailure)
         -> JSONValue
     {
-        try self.scaling.handleRequest(operation, input.adding(Self.key.json), &self.watch, at: self.now) {
+        try self.scaling.handleRequest(operation, input.addingMembers(Self.key.json), &self.watch, at: self.now) {
             name in
             let rules = [
                 "Europe/London": "GMT0BST,M3.5.0/1,M10.5.0", "Asia/Kolkata": "IST-5:30",
@@ -65,7 +65,7 @@ struct Rig {
     static func policy(_ target: Int, _ options: JSONValue = [:], name: String = "track")
         -> JSONValue
     {
-        let settings = options.adding([
+        let settings = options.addingMembers([
             "TargetValue": .integer(target),
             "PredefinedMetricSpecification": [
                 "PredefinedMetricType": "DynamoDBWriteCapacityUtilization"
@@ -79,10 +79,10 @@ struct Rig {
         self.scaling.observeTable("orders", as: self.table, &self.watch, at: self.now)
         if let update = self.scaling.nextUpdate(of: "orders") {
             if let rejection {
-                self.scaling.handleRejected(update, rejection, at: self.now)
+                self.scaling.handleUpdateRejected(update, rejection, at: self.now)
             } else {
                 self.table?.throughputs[0] = update.throughput
-                self.scaling.handleAccepted(update)
+                self.scaling.handleUpdateAccepted(update)
             }
         }
         self.news += self.scaling.drainEndedActivities()
@@ -99,7 +99,7 @@ struct Rig {
                     name + "WriteCapacityUnits",
                     ["TableName": "orders"]
                 )
-                self.watch.record(StatisticSet(value), of: metric, at: self.now)
+                self.watch.recordSamples(StatisticSet(value), of: metric, at: self.now)
             }
             self.second += 60
             _ = self.watch.advance(to: self.now)

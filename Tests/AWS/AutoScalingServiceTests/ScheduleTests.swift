@@ -6,7 +6,7 @@ import Testing
 
 @Suite("Scheduled actions") struct ScheduleTests {
     private static func action(_ schedule: String, _ more: JSONValue = [:]) -> JSONValue {
-        more.adding([
+        more.addingMembers([
             "ScheduledActionName": "action", "Schedule": .string(schedule),
             "ScalableTargetAction": ["MinCapacity": 20],
         ])
@@ -55,14 +55,14 @@ import Testing
     @Test("are due", arguments: Self.cases)
     func due(schedule: String, zone: String, day: String, times: String) throws {
         var rig = Rig(units: 20)
-        rig.second = Int(try #require(CivilTime.seconds(iso: day))) - Rig.start
+        rig.second = Int(try #require(CivilTime.parseISO8601(day))) - Rig.start
         try rig.register(1, 100)
         try rig.ask("PutScheduledAction", Self.action(schedule, ["Timezone": .string(zone)]))
         var found: [Substring] = []
         for _ in 0..<288 {
             rig.scaling.advance(to: rig.now, &rig.watch)
             found += rig.scaling.drainEndedActivities().map {
-                TimestampFormat.label($0.startedAt).dropFirst(11).prefix(5)
+                TimestampFormat.formatStreamLabel($0.startedAt).dropFirst(11).prefix(5)
             }
             rig.second += 300
         }
@@ -71,7 +71,7 @@ import Testing
 
     @Test("keep their order where clocks leap over them") func leap() throws {
         var rig = Rig(units: 20)
-        rig.second = Int(try #require(CivilTime.seconds(iso: "2027-03-28"))) - Rig.start
+        rig.second = Int(try #require(CivilTime.parseISO8601("2027-03-28"))) - Rig.start
         try rig.register(1, 100)
         for (time, most) in [("0 2", 30), ("45 1", 40), ("15 1", 50)] {
             let more: JSONValue = [
@@ -105,7 +105,7 @@ import Testing
         }
         let due = rig.news.filter { $0.description == "Setting min capacity to 20" }
         #expect(
-            due.map { TimestampFormat.label($0.startedAt).dropFirst(11).prefix(5) } == [
+            due.map { TimestampFormat.formatStreamLabel($0.startedAt).dropFirst(11).prefix(5) } == [
                 "00:03", "00:07", "00:09",
             ]
         )

@@ -168,10 +168,10 @@ import Testing
         rig.table?.replicas = ["eu-west-1"]
         rig.table?.throughputs.append(.init(index: "by-day", reads: 1, writes: 2))
         rig.look()
-        let key = ScalingKey(table: "orders", index: "by-day", isWrite: isOfWrites)
+        let key = ScalableTargetKey(table: "orders", index: "by-day", isWrite: isOfWrites)
         try rig.ask(
             "RegisterScalableTarget",
-            key.json.adding(["MinCapacity": 7, "MaxCapacity": 9])
+            key.json.addingMembers(["MinCapacity": 7, "MaxCapacity": 9])
         )
         let request = try #require(rig.scaling.nextUpdate(of: "orders")).request
         let expected =

@@ -193,7 +193,7 @@ import Testing
         rig.pass(minutes: 2, load: 14)
         let saved = rig.scaling.saved
         rig.scaling = AutoScaling(region: "us-east-1", seed: 2)
-        rig.scaling.restore(try JSONValue(parsing: saved.serialized()), at: rig.now)
+        rig.scaling.restoreState(try JSONValue(parsing: saved.serialized()), at: rig.now)
         #expect(rig.scaling.saved == saved)
         rig.pass(minutes: 10, load: 21)
         #expect(rig.changes == ["2: 10 → 20", "4: 20 → 30", "10: 30 → 50"])

@@ -5,7 +5,7 @@ import Testing
 
 @Suite("Exports, imports and bulk puts") struct TransferTests {
     private func export(_ world: World, _ members: JSONValue = [:]) -> JSONValue {
-        let input = members.adding(["TableArn": World.arn("orders"), "S3Bucket": "bucket"])
+        let input = members.addingMembers(["TableArn": World.arn("orders"), "S3Bucket": "bucket"])
         let response = world.call("ExportTableToPointInTime", input)
         return response["ExportDescription"] ?? response
     }

@@ -131,7 +131,7 @@ import Testing
         (
             [
                 "GlobalSecondaryIndexOverride": [
-                    JSONValue.object([.init("IndexName", "b")]).adding(Self.index)
+                    JSONValue.object([.init("IndexName", "b")]).addingMembers(Self.index)
                 ]
             ], "pk a"
         ),

@@ -2,7 +2,7 @@ import BackupService
 import JSON
 import Primitives
 
-/// A host, nodes, a vault and jobs for ``Backups``, in virtual time.
+/// A host, nodes, a vault and jobs for ``BackupCoordinator``, in virtual time.
 final class World {
     struct Table {
         var description: JSONValue
@@ -21,7 +21,7 @@ final class World {
     static let start: UInt64 = 1_800_000_000
     static let (us, eu) = ("us-east-1", "eu-west-1")
 
-    var backups = Backups(BackupSettings(backupStore: "vault", regions: [World.us, World.eu]))
+    var backups = BackupCoordinator(BackupSettings(backupStore: "vault", regions: [World.us, World.eu]))
     private(set) var now = WallTime(seconds: World.start)
     /// By region and name, with a slash between.
     var tables: [String: Table] = [:]
@@ -44,7 +44,7 @@ final class World {
     private var count = 0
 
     var seconds: UInt64 { self.now.nanoseconds / 1_000_000_000 }
-    var report: JSONValue { self.backups.report(table: nil, region: nil, at: self.now) }
+    var report: JSONValue { self.backups.makeStatusReport(table: nil, region: nil, at: self.now) }
 
     static func arn(_ table: String, in region: String = World.us) -> JSONValue {
         .string("arn:aws:dynamodb:\(region):000000000000:table/\(table)")
@@ -52,7 +52,7 @@ final class World {
 
     func create(_ name: String, in region: String = World.us, _ members: JSONValue = [:]) {
         self.count += 1
-        let description = members.adding([
+        let description = members.addingMembers([
             "TableName": .string(name), "TableId": .string("id-\(self.count)"),
             "TableArn": Self.arn(name, in: region), "TableStatus": "ACTIVE",
             "CreationDateTime": .integer(self.seconds),
@@ -73,7 +73,7 @@ final class World {
         var call = BackupCall(operation, input, in: region, at: self.now)
         let crashes = self.crashes
         while crashes == self.crashes {
-            let step = self.backups.step(&call, at: self.now)
+            let step = self.backups.runCall(&call, at: self.now)
             self.settle()
             guard crashes == self.crashes else { break }
             switch step {
@@ -98,7 +98,7 @@ final class World {
             while let place = self.jobs.firstIndex(where: { $0.endsAt <= self.now.nanoseconds }) {
                 let job = self.jobs.remove(at: place)
                 let line = self.execute(job)
-                if !self.dies() { self.backups.finish(job.ticket, with: line, at: self.now) }
+                if !self.dies() { self.backups.handleCompletion(of: job.ticket, outcome: line, at: self.now) }
             }
             self.settle()
         }
@@ -109,7 +109,7 @@ final class World {
     func crash() {
         self.crashes += 1
         self.jobs = []
-        self.backups = Backups(self.backups.settings, saved: self.store)
+        self.backups = BackupCoordinator(self.backups.settings, saved: self.store)
         let entries = self.folders.keys.sorted().map { folder in
             let parts = folder.split(separator: "/").map(String.init)
             return BackupStoreEntry(
@@ -119,7 +119,7 @@ final class World {
                 record: self.records[folder]
             )
         }
-        self.notes += self.backups.reconcile(with: entries)
+        self.notes += self.backups.reconcileIndex(with: entries)
     }
 
     private func dies() -> Bool {
@@ -154,7 +154,7 @@ final class World {
         for (ticket, query) in queries {
             let response = self.respond(query)
             if self.dies() { return }
-            self.backups.finish(ticket, with: response, at: self.now)
+            self.backups.handleCompletion(of: ticket, outcome: response, at: self.now)
         }
         if !queries.isEmpty { self.settle() }
     }
@@ -174,7 +174,7 @@ final class World {
             let entries = self.tables.filter { $0.key.hasPrefix(query.region) }.values
                 .compactMap { table in
                     table.archive.map {
-                        table.description.adding([
+                        table.description.addingMembers([
                             "Archive": .integer($0), "IsContinuous": .bool(table.isContinuous),
                             "Version": .integer(table.description.serialized().count),
                         ])
@@ -188,7 +188,7 @@ final class World {
             self.tables[key]?.isContinuous = body["IsContinuous"] == true
         case "BeginLoad":
             if self.tables[key] == nil {
-                self.create(name, in: query.region, body.adding(["TableStatus": "CREATING"]))
+                self.create(name, in: query.region, body.addingMembers(["TableStatus": "CREATING"]))
                 self.tables[key]?.load = body["Load"]?.string
             }
             guard let table = self.tables[key], table.load == body["Load"]?.string else {
@@ -258,7 +258,7 @@ extension World {
 
     @discardableResult
     func restore(_ backup: JSONValue, _ members: JSONValue = [:]) -> JSONValue {
-        let input = members.adding(["BackupArn": backup, "TargetTableName": "again"])
+        let input = members.addingMembers(["BackupArn": backup, "TargetTableName": "again"])
         return self.call("RestoreTableFromBackup", input)
     }
 

@@ -85,7 +85,7 @@ import Testing
     @Test func unitsDimensionsAndFewSamplesWithholdData() throws {
         var bench = Bench()
         let metric = Metric("Shop", "m")
-        bench.watch.record(StatisticSet(50, count: 100), of: metric, unit: "Count", at: Bench.time(0))
+        bench.watch.recordSamples(StatisticSet(50, count: 100), of: metric, unit: "Count", at: Bench.time(0))
         let few = "EvaluateLowSampleCountPercentile"
         let cases: [(JSONValue, AlarmState)] = [
             ([:], .alarm), (["Unit": "Count"], .alarm), (["Unit": "None"], .insufficientData),
@@ -198,7 +198,7 @@ import Testing
         try bench.call("PutCompositeAlarm", ["AlarmName": "A", "AlarmRule": "ALARM(a)"])
         try bench.force("a", .ok)
         var next = Bench()
-        #expect(next.watch.restore(bench.watch.definitions, at: Bench.time(0)).isEmpty)
+        #expect(next.watch.restoreAlarms(bench.watch.definitions, at: Bench.time(0)).isEmpty)
         #expect(next.watch.alarms.map(\.definition) == bench.watch.alarms.map(\.definition))
         #expect(next.watch.alarms.map(\.state) == [.insufficientData, .insufficientData])
         let arn = JSONValue.string(next.watch.arn(ofAlarm: "a"))
@@ -210,7 +210,7 @@ import Testing
         try bench.call("PutMetricAlarm", Bench.alarm())
         try bench.call("PutCompositeAlarm", ["AlarmName": "page", "AlarmRule": "NOT OK(a)"])
         var next = Bench()
-        #expect(next.watch.restore(bench.watch.definitions, at: Bench.time(0)).isEmpty)
+        #expect(next.watch.restoreAlarms(bench.watch.definitions, at: Bench.time(0)).isEmpty)
         #expect(next.advance(to: 60).map { "\($0.name) \($0.to)" } == ["page alarm"])
         try next.force("page", .ok)
         next.advance(to: 600)
@@ -244,7 +244,7 @@ import Testing
         for name in ["c", "a", "b"] {
             try bench.call("PutMetricAlarm", Bench.alarm(["AlarmName": .string(name)]))
         }
-        var input = more.adding(["MaxRecords": 2])
+        var input = more.addingMembers(["MaxRecords": 2])
         var pages: [String] = []
         repeat {
             let output = try bench.call(operation, input)

@@ -22,7 +22,7 @@ struct Bench {
     mutating func feed(_ name: String, _ values: [Double?], in namespace: String = "Shop") {
         for (minute, value) in values.enumerated() {
             guard let value else { continue }
-            self.watch.record(StatisticSet(value), of: Metric(namespace, name), at: Self.time(minute * 60))
+            self.watch.recordSamples(StatisticSet(value), of: Metric(namespace, name), at: Self.time(minute * 60))
         }
     }
 
@@ -31,14 +31,14 @@ struct Bench {
         var tally = StatisticSet()
         for value in 1...256 { tally.add(Double(value)) }
         for minute in 0..<minutes {
-            self.watch.record(tally, of: Metric("Shop", name), at: Self.time(minute * 60))
+            self.watch.recordSamples(tally, of: Metric("Shop", name), at: Self.time(minute * 60))
         }
     }
 
     @discardableResult
     mutating func call(_ operation: String, _ input: JSONValue) throws(ServiceFailure) -> JSONValue
     {
-        try self.watch.perform(operation, input, at: Self.time(self.now))
+        try self.watch.performOperation(operation, input: input, at: Self.time(self.now))
     }
 
     /// Code and message.

@@ -59,7 +59,7 @@ import Testing
         var bench = Bench()
         let end = 3 * 86_400
         for second in stride(from: 0, to: end, by: 10) {
-            bench.watch.record(StatisticSet(1), of: self.metric, at: Bench.time(second))
+            bench.watch.recordSamples(StatisticSet(1), of: self.metric, at: Bench.time(second))
         }
         #expect(self.values(bench, 10, end - 900..<end) == Array(repeating: 1, count: 90))
         #expect(self.values(bench, 10, 0..<86_400).isEmpty)
@@ -78,7 +78,7 @@ import Testing
         for step in 0..<1_000 {
             let (second, value) = (step * 137 % 500, kinds[step % 500 % kinds.count])
             sums[second] += value
-            bench.watch.record(StatisticSet(value), of: self.metric, at: Bench.time(second))
+            bench.watch.recordSamples(StatisticSet(value), of: self.metric, at: Bench.time(second))
         }
         #expect(self.values(bench, 1, 0..<500) == sums.reversed())
         #expect(self.values(bench, 1, 123..<301) == sums[123..<301].reversed())
@@ -87,7 +87,7 @@ import Testing
     @Test func aBusyCounterTakesAFewBytesPerSecond() {
         var bench = Bench()
         for second in 0..<3_600 {
-            bench.watch.record(StatisticSet(1, count: 50), of: self.metric, at: Bench.time(second))
+            bench.watch.recordSamples(StatisticSet(1, count: 50), of: self.metric, at: Bench.time(second))
         }
         // An unpacked slot takes 48 bytes.
         #expect((900 * 5..<900 * 20).contains(bench.watch.metricBytes))
@@ -96,9 +96,9 @@ import Testing
     @Test func aFloodOfMetricsPushesOutThoseWrittenLongestAgo() {
         var bench = Bench()
         for number in 0...20_000 {
-            bench.watch.record(StatisticSet(1), of: Metric("Flood", "\(number)"), at: Bench.time(0))
+            bench.watch.recordSamples(StatisticSet(1), of: Metric("Flood", "\(number)"), at: Bench.time(0))
             if number % 1_000 == 0 {
-                bench.watch.record(StatisticSet(1), of: self.metric, at: Bench.time(0))
+                bench.watch.recordSamples(StatisticSet(1), of: self.metric, at: Bench.time(0))
             }
         }
         #expect(self.values(bench, 60, 0..<60) == [21])

@@ -11,8 +11,8 @@ import Testing
 
     private static func reply(_ message: [UInt8]) -> [UInt8]? {
         var router = makeRouter()
-        router.set("c", hasEmptyRecord: true, now: .zero)
-        return router.reply(to: message, from: "a")
+        router.setDNSRecord(of: "c", isEmpty: true, now: .zero)
+        return router.makeDNSReply(to: message, from: "a")
     }
 
     @Test("an address is answered with its time to live, and the question as it was spelt")
@@ -59,7 +59,7 @@ import Testing
         let long = String(repeating: "a.", count: 121) + "atoll.test"
         for round in 0..<1_000 {
             var message = Self.query(round % 2 == 0 ? long : "dynamodb.global.atoll.test")
-            message[Int(chance.below(UInt64(message.count)))] = UInt8(chance.below(256))
+            message[Int(chance.next(below: UInt64(message.count)))] = UInt8(chance.next(below: 256))
             guard let reply = Self.reply(message) else { continue }
             #expect(reply.count < 512)
             #expect(Self.reply(reply) == nil)

@@ -19,7 +19,7 @@ private func second(_ count: UInt64) -> Instant { Instant(nanoseconds: .seconds(
 extension FailoverRouter {
     fileprivate mutating func fail(_ regions: String...) {
         for region in regions {
-            for _ in 0..<self.settings.threshold { self.recordCheck(region, passed: false, now: .zero) }
+            for _ in 0..<self.settings.threshold { self.recordHealthCheck(region, passed: false, now: .zero) }
         }
     }
 
@@ -36,7 +36,7 @@ extension FailoverRouter {
         var router = makeRouter()
         let checks = [false, false, true, false, false, false, true, true, false, true, true, true]
         let told = checks.map { passed in
-            router.recordCheck("a", passed: passed, now: .zero)
+            router.recordHealthCheck("a", passed: passed, now: .zero)
             return router.told.prefix(1)
         }
         #expect(told.joined() == "aaaaabbbbbba")
@@ -46,7 +46,7 @@ extension FailoverRouter {
     func events() {
         var router = makeRouter()
         var sent = [router.route(from: "c", connectedTo: nil, now: second(70))]
-        for time: UInt64 in [30, 60, 90] { router.recordCheck("a", passed: false, now: second(time)) }
+        for time: UInt64 in [30, 60, 90] { router.recordHealthCheck("a", passed: false, now: second(time)) }
         for time: UInt64 in [129, 130, 131] {
             sent.append(router.route(from: "c", connectedTo: "a", now: second(time)))
         }
@@ -98,7 +98,7 @@ extension FailoverRouter {
     @Test("a region that is switched off is not chosen, even if it alone is healthy")
     func switches() {
         var router = makeRouter()
-        router.set("a", isOn: false, now: .zero)
+        router.setRoutingControl("a", isOn: false, now: .zero)
         router.fail("b", "c")
         #expect(router.told == "bbb")
         #expect(router.resolve(.regional("a"), from: "b") == "a")
@@ -111,11 +111,11 @@ extension FailoverRouter {
             router.route(from: "a", connectedTo: connection, now: second(time)) ?? "-"
         }
         #expect(route(0) == "a")
-        router.set("a", hasEmptyRecord: true, now: second(1))
+        router.setDNSRecord(of: "a", isEmpty: true, now: second(1))
         #expect([route(59), route(60), route(60, on: "a")] == ["a", "-", "a"])
-        router.recordCheck("a", passed: true, now: second(61))
+        router.recordHealthCheck("a", passed: true, now: second(61))
         #expect(router.events.last?.kind == .checkFailed)
-        router.set("a", hasEmptyRecord: false, now: second(62))
+        router.setDNSRecord(of: "a", isEmpty: false, now: second(62))
         #expect([route(159), route(160)] == ["-", "a"])
     }
 
@@ -130,7 +130,7 @@ extension FailoverRouter {
 
     @Test func onlyTheLatestEventsAreKept() {
         var router = makeRouter()
-        for time: UInt64 in 0..<999 { router.set("c", isOn: time % 2 == 1, now: second(time)) }
+        for time: UInt64 in 0..<999 { router.setRoutingControl("c", isOn: time % 2 == 1, now: second(time)) }
         #expect(router.events.count == FailoverRouter.eventsMax)
         #expect(router.events.last?.at == second(998))
     }
@@ -139,11 +139,11 @@ extension FailoverRouter {
     func safetyRule() throws {
         var controls = RoutingControls(off: ["b"])
         #expect(throws: RoutingControls.Rejection.noneWouldBeOn) {
-            try controls.set([("a", false)], among: ["a", "b"], overridesRule: false)
+            try controls.setStates([("a", false)], among: ["a", "b"], overridesRule: false)
         }
-        try controls.set([("a", false), ("b", true)], among: ["a", "b"], overridesRule: false)
+        try controls.setStates([("a", false), ("b", true)], among: ["a", "b"], overridesRule: false)
         #expect(controls.off == ["a"])
-        try controls.set([("b", false)], among: ["a", "b"], overridesRule: true)
+        try controls.setStates([("b", false)], among: ["a", "b"], overridesRule: true)
         #expect(controls.off == ["a", "b"])
     }
 }

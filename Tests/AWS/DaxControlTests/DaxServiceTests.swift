@@ -131,14 +131,14 @@ private struct Bench {
     func saving() throws {
         var bench = Bench()
         let group: JSONValue = ["ParameterGroupName": "short"]
-        let update = group.adding([
+        let update = group.addingMembers([
             "ParameterNameValues": [["ParameterName": "record-ttl-millis", "ParameterValue": "7"]]
         ])
         try bench.ask("CreateParameterGroup", group)
         try bench.ask("UpdateParameterGroup", update)
         try bench.ask("CreateSubnetGroup", ["SubnetGroupName": "net", "SubnetIds": ["subnet-1"]])
         try bench.makeShop(
-            group.adding([
+            group.addingMembers([
                 "SubnetGroupName": "net", "Description": "ours",
                 "Tags": [["Key": "k", "Value": "v"]],
             ])

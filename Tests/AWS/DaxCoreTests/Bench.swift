@@ -119,7 +119,7 @@ struct Bench {
 func key(_ name: String) -> Item { Item(["pk": .string(Array(name.utf8))]) }
 
 func item(_ name: String, _ value: Int) -> Item {
-    key(name).setting(Array("v".utf8), .number(DecimalNumber(value)))
+    key(name).settingAttribute(Array("v".utf8), to: .number(DecimalNumber(value)))
 }
 
 extension Operation {

@@ -30,7 +30,7 @@ import Testing
         var bench = Bench()
         let part = Operation.get("a") { $0.projection = Array("pk".utf8) }
         let miss = bench.send(part)
-        #expect(bench.asks[0].operation == Operation.get("a").reportingVersions())
+        #expect(bench.asks[0].operation == Operation.get("a").withItemVersionReporting())
         bench.respond(.found("a", 1))
         let hit = bench.send(part)
         for id in [miss, hit] { #expect(bench.response(id) == .getItem(.init(item: key("a")))) }
@@ -103,7 +103,7 @@ import Testing
         var bench = Bench()
         let first = bench.send(.update("a", returning: .none))
         #expect(
-            bench.asks[0].operation == Operation.update("a", returning: .allNew).reportingVersions()
+            bench.asks[0].operation == Operation.update("a", returning: .allNew).withItemVersionReporting()
         )
         bench.respond(.itemChanged(.init(attributes: item("a", 1))))
         #expect(bench.response(first) == .changed && bench.held("a") == 1)
@@ -133,7 +133,7 @@ import Testing
         #expect(bench.held("a") == nil)
         #expect(
             bench.asks.map(\.operation) == [
-                Operation.get("a") { $0.consistentRead = true }.reportingVersions()
+                Operation.get("a") { $0.consistentRead = true }.withItemVersionReporting()
             ]
         )
         bench.respond(.found("a", 2))

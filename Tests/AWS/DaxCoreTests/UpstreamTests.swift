@@ -80,15 +80,15 @@ import Testing
     @Test("are written as they were read", arguments: cases) func roundTrip(parts: [String]) throws
     {
         let operation = try Self.decode(parts[0], Self.bytes(parts[1]))
-        let written = RequestWriter.request(operation)
+        let written = RequestWriter.encodeRequest(operation)
         #expect(try Self.decode(written.name, written.body) == operation)
         let response = Self.bytes(parts[2])
-        let read = try UpstreamResponseReader.outcome(of: operation, status: 200, body: response).get()
+        let read = try UpstreamResponseReader.parseOutcome(of: operation, status: 200, body: response).get()
         #expect(
             String(decoding: ResponseEncoder.encode(read), as: UTF8.self)
                 == String(decoding: response, as: UTF8.self)
         )
-        let cut = UpstreamResponseReader.outcome(of: operation, status: 200, body: response.dropLast())
+        let cut = UpstreamResponseReader.parseOutcome(of: operation, status: 200, body: response.dropLast())
         #expect(cut == .failure(.internalServer))
     }
 
@@ -100,7 +100,7 @@ import Testing
             ServiceError.transactionCancelled(reasons), .conditionFailed(item: key("a")),
             .requestedResourceNotFound,
         ] {
-            #expect(UpstreamResponseReader.error(status: 400, body: ResponseEncoder.encode(error)) == error)
+            #expect(UpstreamResponseReader.parseError(status: 400, body: ResponseEncoder.encode(error)) == error)
         }
     }
 }

@@ -14,7 +14,7 @@ import Testing
         var (start, end) = (0, 0)
         while end < stream.count {
             end = min(stream.count, end + step)
-            while let message = try stream[start..<end].withUnsafeBytes({ try framer.next(in: $0) })
+            while let message = try stream[start..<end].withUnsafeBytes({ try framer.nextMessage(in: $0) })
             {
                 found.append(message)
                 switch message {
@@ -76,13 +76,13 @@ import Testing
         var refused = 0
         for _ in 0..<1_000 {
             var damaged = whole
-            for _ in 0...chance.below(3) {
+            for _ in 0...chance.next(below: 3) {
                 // The method stays.
-                let place = 6 + Int(chance.below(UInt64(whole.count - 6)))
+                let place = 6 + Int(chance.next(below: UInt64(whole.count - 6)))
                 damaged[place] = UInt8(truncatingIfNeeded: chance.next())
             }
             _ = try? self.messages(heartbeat + damaged, step: 1_000)
-            _ = try? damaged.withUnsafeBytes { try DaxRequest.tables(in: $0) }
+            _ = try? damaged.withUnsafeBytes { try DaxRequest.tableNames(in: $0) }
             guard let call = try? self.reader.call(damaged) else {
                 refused += 1
                 continue

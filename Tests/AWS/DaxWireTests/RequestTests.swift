@@ -121,14 +121,14 @@ import Testing
         let (later, lines) = (Reader(), self.reader.lists.drainUnsaved())
         #expect(!self.reader.lists.hasUnsaved)
         #expect(later.rejection(bytes("011a27f9bd71") + number) == .unknownList)
-        later.lists.load((Array("YW\n!\n".utf8) + lines)[...])
+        later.lists.loadSavedLists((Array("YW\n!\n".utf8) + lines)[...])
         #expect(try later.names(of: number) == names)
         #expect(try later.define(names) == number)
         #expect(!later.lists.hasUnsaved)
     }
 
     @Test func listsAreBoundedAndThenNoClientRetries() throws {
-        for number in 0..<AttributeLists.countMax {
+        for number in 0..<AttributeListRegistry.countMax {
             let name = [UInt8(number >> 14), UInt8(number >> 7 & 127), UInt8(number & 127)]
             _ = try self.reader.request([0x01, 0x3A, 0x49, 0x59, 0x27, 0xBB, 0x81, 0x63] + name)
         }

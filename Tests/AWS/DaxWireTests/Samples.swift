@@ -66,11 +66,11 @@ enum Samples {
 
 /// A node that knows the one table.
 struct Reader {
-    let lists = AttributeLists()
+    let lists = AttributeListRegistry()
 
     func request(_ message: [UInt8]) throws -> DaxRequest {
         try message.withUnsafeBytes { message in
-            try DaxRequest.read(message, self.lists) { $0 == "tab" ? Samples.schema : nil }
+            try DaxRequest.decode(message, lists: self.lists) { $0 == "tab" ? Samples.schema : nil }
         }
     }
 

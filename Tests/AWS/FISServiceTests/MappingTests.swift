@@ -7,7 +7,7 @@ import Testing
         var action: JSONValue
         var target: JSONValue = [:]
         /// Nil where there is nothing to act on.
-        var breaks: Disruption?
+        var breaks: FISDisruption?
         var why = ""
     }
 
@@ -20,7 +20,7 @@ import Testing
         )
     }
 
-    static func subnets(_ scope: JSONValue, _ members: JSONValue, _ breaks: Disruption?) -> Case {
+    static func subnets(_ scope: JSONValue, _ members: JSONValue, _ breaks: FISDisruption?) -> Case {
         let parameters: JSONValue = ["duration": "PT2M", "scope": scope]
         return Case(
             action: Sample.action("network:disrupt-connectivity", parameters, on: "Subnets"),
@@ -29,7 +29,7 @@ import Testing
         )
     }
 
-    static func regions(_ other: JSONValue, _ breaks: Disruption?) -> Case {
+    static func regions(_ other: JSONValue, _ breaks: FISDisruption?) -> Case {
         let id = "network:transit-gateway-disrupt-cross-region-connectivity"
         return Case(
             action: Sample.action(
@@ -68,10 +68,10 @@ import Testing
         )
     }
 
-    static func automation(_ document: String, _ given: JSONValue, _ breaks: Disruption?) -> Case {
+    static func automation(_ document: String, _ given: JSONValue, _ breaks: FISDisruption?) -> Case {
         let parameters: JSONValue = [
             "documentArn": .string("arn:aws:ssm:<YOUR REGION>:1:document/" + document),
-            "documentParameters": .string(given.pretty()), "maxDuration": "PT15M",
+            "documentParameters": .string(given.prettyPrinted()), "maxDuration": "PT15M",
         ]
         return Case(
             action: Sample.action("ssm:start-automation-execution", parameters),
@@ -79,7 +79,7 @@ import Testing
         )
     }
 
-    static func denial(_ table: String?, in region: String) -> Disruption {
+    static func denial(_ table: String?, in region: String) -> FISDisruption {
         let operations = [
             "PutItem", "GetItem", "UpdateItem", "DeleteItem", "Query", "Scan", "BatchGetItem",
             "BatchWriteItem", "TransactGetItems", "TransactWriteItems",

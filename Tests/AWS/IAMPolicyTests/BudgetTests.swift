@@ -23,15 +23,15 @@ import Testing
         let listed = JSONValue.array(Array(repeating: .string(pair[1]), count: 1_000))
         let condition = JSONValue.object([JSONValue.Member(pair[0], ["k": listed])])
         let trial = try Trial([:], ["Effect": "Deny", "Condition": condition])
-        #expect(trial.decide(FixedContext([("k", ["1"])])).isAllowed)
+        #expect(trial.decide(StaticRequestContext([("k", ["1"])])).isAllowed)
         let large = Array(repeating: String(repeating: "1", count: 1_000), count: 1_000)
-        #expect(trial.decide(FixedContext([("k", large)])).outcome == .overBudget)
+        #expect(trial.decide(StaticRequestContext([("k", large)])).outcome == .overBudget)
     }
 
     @Test("one pattern alone is cut short") func onePattern() throws {
         let pattern = "*" + String(repeating: "a", count: 10_000) + "b"
         let trial = try Trial(["Condition": ["StringNotLike": ["k": .string(pattern)]]])
-        let decision = trial.decide(FixedContext([("k", [String(repeating: "a", count: 400_000)])]))
+        let decision = trial.decide(StaticRequestContext([("k", [String(repeating: "a", count: 400_000)])]))
         let text = decision.rejectionMessage(of: Trial.alice, Trial.query)
         #expect(text?.contains("more than 10000000 steps") == true)
     }
@@ -43,11 +43,11 @@ import Testing
             }
         }
         let statements = conditions.map { member -> JSONValue in
-            Trial.allowAll.adding(["Condition": ["StringNotEquals": .object([member])]])
+            Trial.allowAll.addingMembers(["Condition": ["StringNotEquals": .object([member])]])
         }
         let policy = try Policy(["Statement": .array(statements)], name: "own", kind: .identity)
         let context = Counting()
-        let decision = PolicyEvaluator.decide(
+        let decision = PolicyEvaluator.authorize(
             Trial.query,
             for: Trial.alice,
             Permissions(identity: [policy]),

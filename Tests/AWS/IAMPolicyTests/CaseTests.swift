@@ -17,7 +17,7 @@ import Testing
             session: try one.policies("session")
         )
         let resource = try one.policies("resourcePolicy", kind: .resource).first
-        let decision = PolicyEvaluator.decide(
+        let decision = PolicyEvaluator.authorize(
             one.query,
             for: one.principal,
             permissions,

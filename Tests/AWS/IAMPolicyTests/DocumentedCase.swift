@@ -28,7 +28,7 @@ struct DocumentedCase: CustomTestStringConvertible, Sendable {
             let page = try JSONValue(parsing: bytes)
             for group in page["groups"]?.array ?? [] {
                 for own in group["cases"]?.array ?? [] {
-                    let fields = own.adding(group).adding(page).adding(Self.defaults)
+                    let fields = own.addingMembers(group).addingMembers(page).addingMembers(Self.defaults)
                     let names = [file, fields["about"]?.string, fields["name"]?.string]
                     let name = names.compactMap { $0 }.joined(separator: ": ")
                     cases.append(DocumentedCase(testDescription: name, fields: fields))
@@ -59,8 +59,8 @@ struct DocumentedCase: CustomTestStringConvertible, Sendable {
         return .session(name, ofRole: role, account: account, tags: tags)
     }
 
-    var context: FixedContext {
-        FixedContext(
+    var context: StaticRequestContext {
+        StaticRequestContext(
             (self.fields["context"]?.members ?? []).map {
                 ($0.name, ($0.value.array ?? [$0.value]).compactMap(\.string))
             }

@@ -65,7 +65,7 @@ import Testing
     }
 
     @Test(arguments: Self.statements) func statement(_ row: [String]) throws {
-        let first = Trial.allowAll.adding(["Sid": "First"])
+        let first = Trial.allowAll.addingMembers(["Sid": "First"])
         let document: JSONValue = [
             "Version": "2012-10-17", "Statement": [first, try Self.statement(with: row[0])],
         ]
@@ -83,7 +83,7 @@ import Testing
     }
 
     private static func statement(with member: String) throws -> JSONValue {
-        try JSONValue(parsing: Array("{\(member)}".utf8)).adding(Trial.allowAll)
+        try JSONValue(parsing: Array("{\(member)}".utf8)).addingMembers(Trial.allowAll)
     }
 
     private static func expect(_ document: JSONValue, _ kind: Policy.Kind, begins: String) {

@@ -50,19 +50,19 @@ import Testing
             let text = Self.text(of: pieces, upTo: 6, &random)
             _ = try Self.holds(pair[0], pair[1], text)
             _ = try? Self.holds(pair[0], text, text)
-            _ = try? Trial(["Resource": .string("arn:" + text)]).reasons(FixedContext([]))
+            _ = try? Trial(["Resource": .string("arn:" + text)]).reasons(StaticRequestContext([]))
         }
     }
 
     private static func holds(_ test: String, _ listed: String, _ given: String) throws -> Bool {
         let condition = JSONValue.object([JSONValue.Member(test, ["k": .string(listed)])])
-        return try Trial(["Condition": condition]).decide(FixedContext([("k", [given])])).isAllowed
+        return try Trial(["Condition": condition]).decide(StaticRequestContext([("k", [given])])).isAllowed
     }
 
     private static func text(of pieces: [String], upTo count: UInt64, _ random: inout SplitMix64)
         -> String
     {
-        (0..<random.below(count + 1)).map { _ in pieces[Int(random.below(UInt64(pieces.count)))] }
+        (0..<random.next(below: count + 1)).map { _ in pieces[Int(random.next(below: UInt64(pieces.count)))] }
             .joined()
     }
 

@@ -15,13 +15,13 @@ struct Trial {
 
     /// Each statement allows everything, but for what it says itself.
     init(_ statements: JSONValue...) throws(PolicyError) {
-        let whole = JSONValue.array(statements.map { $0.adding(Self.allowAll) })
+        let whole = JSONValue.array(statements.map { $0.addingMembers(Self.allowAll) })
         let document: JSONValue = ["Version": "2012-10-17", "Statement": whole]
         self.policy = try Policy(document, name: "own", kind: .identity)
     }
 
     func decide(_ context: some RequestContext) -> PolicyDecision {
-        PolicyEvaluator.decide(
+        PolicyEvaluator.authorize(
             Self.query,
             for: Self.alice,
             Permissions(identity: [self.policy]),

@@ -5,7 +5,7 @@ import Primitives
 import Testing
 
 private struct Bench {
-    var keys = RegionKeys(region: "us-east-1")
+    var keys = RegionalKeyStore(region: "us-east-1")
     var now = WallTime(seconds: 1_000_000)
 
     var book: KMSKeyStates { KMSKeyStates([self.keys]) }
@@ -43,12 +43,12 @@ private struct Bench {
         try bench.ask("ScheduleKeyDeletion", named)
         #expect(bench.rejection("EnableKey", named) == "KMSInvalidStateException")
         try bench.ask("CancelKeyDeletion", named)
-        #expect(bench.book.activeLoss(of: key) == KeyLoss(.disabled, since: since))
+        #expect(bench.book.activeOutage(of: key) == KMSKeyOutage(.disabled, since: since))
         #expect(bench.keys.keysDueForArchival(.real, at: bench.now).isEmpty)
         bench.pass(days: 1)
         #expect(bench.keys.keysDueForArchival(.real, at: bench.now) == [key: since])
         try bench.ask("EnableKey", named)
-        #expect(bench.book.activeLoss(of: key) == nil)
+        #expect(bench.book.activeOutage(of: key) == nil)
         #expect(bench.keys.keysDueForArchival(.real, at: bench.now).isEmpty)
     }
 
@@ -58,10 +58,10 @@ private struct Bench {
         try bench.ask("CreateAlias", ["AliasName": "alias/a", "TargetKeyId": .string(key)])
         try bench.ask("ScheduleKeyDeletion", ["KeyId": .string(key), "PendingWindowInDays": 7])
         bench.pass(days: 7)
-        #expect(bench.keys.advance(to: bench.now) == [key])
+        #expect(bench.keys.deleteDueKeys(at: bench.now) == [key])
         #expect(bench.rejection("DescribeKey", ["KeyId": .string(key)]) == "NotFoundException")
         #expect(bench.book.aliases.isEmpty)
-        #expect(bench.book.activeLoss(of: key)?.cause == .deleted)
+        #expect(bench.book.activeOutage(of: key)?.cause == .deleted)
     }
 
     @Test("what is over a limit, or not there, changes nothing") func rejections() throws {
@@ -88,9 +88,9 @@ private struct Bench {
         var bench = Bench()
         let key: JSONValue = ["KeyId": .string(try bench.newKey())]
         let text = try #require(try bench.ask("GetKeyPolicy", key)["Policy"]?.string)
-        let statement = try JSONValue(parsing: Array(text.utf8)).list("Statement").first
+        let statement = try JSONValue(parsing: Array(text.utf8)).arrayMember("Statement").first
         #expect(statement?["Principal"] == ["AWS": "arn:aws:iam::000000000000:root"])
-        try bench.ask("PutKeyPolicy", key.adding(["Policy": Self.policy("kms:Put*")]))
+        try bench.ask("PutKeyPolicy", key.addingMembers(["Policy": Self.policy("kms:Put*")]))
         #expect(try bench.ask("GetKeyPolicy", key)["Policy"] == Self.policy("kms:Put*"))
         #expect(try bench.ask("ListKeyPolicies", key)["PolicyNames"] == ["default"])
         let locked: JSONValue = [
@@ -98,24 +98,24 @@ private struct Bench {
         ]
         let id = try #require(try bench.ask("CreateKey", locked)["KeyMetadata"]?["KeyId"])
         #expect(try bench.ask("GetKeyPolicy", ["KeyId": id])["Policy"] == locked["Policy"])
-        #expect(RegionKeys.all(saved: RegionKeys.saved([bench.keys])) == [bench.keys])
+        #expect(RegionalKeyStore.decodeAll(from: RegionalKeyStore.encodeAll([bench.keys])) == [bench.keys])
     }
 
     @Test("an invalid policy leaves the previous one") func invalidPolicies() throws {
         var bench = Bench()
         let key: JSONValue = ["KeyId": .string(try bench.newKey())]
-        let valid = key.adding(["Policy": Self.policy("kms:*")])
+        let valid = key.addingMembers(["Policy": Self.policy("kms:*")])
         try bench.ask("PutKeyPolicy", valid)
         let malformed = [
             "{", "[]", Self.policy("kms:Put"), Self.policy("kms:Get*"),
             Self.policy("kms:*", principal: ""),
         ]
         for policy in malformed {
-            let code = bench.rejection("PutKeyPolicy", key.adding(["Policy": policy]))
+            let code = bench.rejection("PutKeyPolicy", key.addingMembers(["Policy": policy]))
             #expect(code == "MalformedPolicyDocumentException", "\(policy)")
         }
         #expect(bench.rejection("PutKeyPolicy", key) == "ValidationException")
-        let named = valid.adding(["PolicyName": "other"])
+        let named = valid.addingMembers(["PolicyName": "other"])
         #expect(bench.rejection("PutKeyPolicy", named) == "NotFoundException")
         let large: JSONValue = ["Policy": Self.policy(String(repeating: "*", count: 32_700))]
         let codes = (0...16).map { _ in bench.rejection("CreateKey", large) }
@@ -130,6 +130,6 @@ private struct Bench {
         try bench.ask("EnableKeyRotation", ["KeyId": key])
         try bench.ask("ScheduleKeyDeletion", ["KeyId": key])
         bench.keys.archivals = [TableArchival(table: "t", tableID: "1", beganAt: bench.now)]
-        #expect(RegionKeys.all(saved: RegionKeys.saved([bench.keys])) == [bench.keys])
+        #expect(RegionalKeyStore.decodeAll(from: RegionalKeyStore.encodeAll([bench.keys])) == [bench.keys])
     }
 }

@@ -17,7 +17,7 @@ import Testing
         resource.size = .init(bytes: 0, items: 0)
         change(&resource)
         let rate = Throughput(reads: reads, writes: writes)
-        return UsageObservation.ResourceUsage(resource, Traffic(rate * 100), peak: rate * peak)
+        return UsageObservation.ResourceUsage(resource, BillableTraffic(rate * 100), peak: rate * peak)
     }
 
     static func bill(_ uses: UsageObservation.ResourceUsage..., standsFor: Double = 1) -> Bill {
@@ -95,7 +95,7 @@ import Testing
     @Test func aDeletedTablePaysForCapacityWhileItWasThere() {
         let use = Self.use(writes: 1) {
             $0.provisioned = Throughput(reads: 100, writes: 100)
-            $0.presence = 0.02
+            $0.billedFraction = 0.02
         }
         let table = Self.bill(use).tables[0]
         #expect(Self.isNear(table.total.dollars, 56.94 * 0.02))

@@ -126,7 +126,7 @@ final class Door {
     private let secret: SigningSecret
     private let service: String
     private var verifier = SignatureVerifier()
-    private var headers = HeaderLines()
+    private var headers = HTTPHeaderIndex()
 
     init(key: String = "AKIDEXAMPLE", secret: SigningSecret, service: String = "dynamodb") {
         self.key = key
@@ -150,10 +150,10 @@ final class Door {
             service: self.service,
             maxClockSkew: self.clockDifference
         )
-        self.headers.read(request, bytes)
+        self.headers.indexHeaders(of: request, in: bytes)
         do throws(SignatureError) {
             let claim = try SignatureClaim(request, bytes, self.headers)
-            try claim.check(terms, now: now)
+            try claim.checkRequirements(terms, now: now)
             guard claim.keyID == self.key else { return .unknownKey }
             try self.verifier.verify(
                 claim,

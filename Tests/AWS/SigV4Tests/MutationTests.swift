@@ -8,13 +8,13 @@ import Testing
     static let alphabet = Array("/;,= \t%&?:.0Aa+".utf8) + [0xFF]
 
     static func mutate(_ bytes: inout [UInt8], _ random: inout SplitMix64) {
-        let place = Int(random.below(UInt64(bytes.count)))
-        let byte = self.alphabet[Int(random.below(UInt64(self.alphabet.count)))]
+        let place = Int(random.next(below: UInt64(bytes.count)))
+        let byte = self.alphabet[Int(random.next(below: UInt64(self.alphabet.count)))]
         let lineEnd = bytes[place...].firstIndex(of: 0x0D) ?? bytes.count
-        let end = min(lineEnd, place + 1 + Int(random.below(40)))
-        switch random.below(6) {
+        let end = min(lineEnd, place + 1 + Int(random.next(below: 40)))
+        switch random.next(below: 6) {
         case 0: bytes[place] = byte
-        case 1: bytes[place] ^= 1 << UInt8(random.below(8))
+        case 1: bytes[place] ^= 1 << UInt8(random.next(below: 8))
         case 2: bytes.insert(byte, at: place)
         case 3: bytes.removeSubrange(place..<end)
         case 4: bytes.removeSubrange(place..<lineEnd)
@@ -45,7 +45,7 @@ import Testing
         var refused = 0
         for _ in 0..<count {
             var bytes = original
-            for _ in 0...random.below(2) { Self.mutate(&bytes, &random) }
+            for _ in 0...random.next(below: 2) { Self.mutate(&bytes, &random) }
             guard let parsed = Parsed(bytes) else { continue }
             if door.fault(parsed) != nil {
                 refused += 1

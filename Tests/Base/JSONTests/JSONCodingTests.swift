@@ -51,7 +51,7 @@ import Testing
     {
         let node = Node(pid: -1, zone: "z", load: 1.5, health: .down, stall: "full")
         let region = Region(nodes: [node, Node()], counts: ["a": 1], times: [1, nil], item: [1])
-        #expect(try JSONValue(encoding: region).adding(["later": 1]).decoded() == region)
+        #expect(try JSONValue(encoding: region).addingMembers(["later": 1]).decoded() == region)
     }
 
     @Test("a type's shape has its members, their forms and which are required") func shape() {
@@ -88,7 +88,7 @@ import Testing
     )
     func mismatch(node: String, message: String) throws {
         let json = try JSONValue(parsing: Array("{\"nodes\":[\(node)]}".utf8))
-        let error = #expect(throws: JSONMismatch.self) { try json.decoded(as: Region.self) }
+        let error = #expect(throws: JSONDecodingError.self) { try json.decoded(as: Region.self) }
         #expect(error?.description == message)
     }
 

@@ -10,19 +10,19 @@ import Testing
         size: Int,
         every gap: Nanoseconds,
         lateness: Nanoseconds = 0
-    ) -> BurstMeter {
-        var link = Link(settings, seed: seed)
+    ) -> LinkQualityEstimator {
+        var link = EmulatedLink(settings, seed: seed)
         var random = SplitMix64(seed: seed)
         var due: [(sentAt: Instant, at: Instant)] = []
         for number in 0..<frames {
             let sentAt = Instant(nanoseconds: .seconds(1) + UInt64(number) * gap)
             if let at = link.deliveryTime(sentAt: sentAt, size: size) { due.append((sentAt, at)) }
         }
-        var meter = BurstMeter()
+        var meter = LinkQualityEstimator()
         var lookedAt = Instant.zero
         for frame in due {
-            if frame.at > lookedAt { lookedAt = frame.at + random.below(lateness + 1) }
-            meter.add(.init(sentAt: frame.sentAt, arrivedAt: lookedAt, bytes: size))
+            if frame.at > lookedAt { lookedAt = frame.at + random.next(below: lateness + 1) }
+            meter.recordArrival(.init(sentAt: frame.sentAt, arrivedAt: lookedAt, bytes: size))
         }
         return meter
     }
@@ -46,7 +46,7 @@ import Testing
                         every: .milliseconds(700) / UInt64(frames),
                         lateness: .milliseconds(lateness)
                     )
-                    let (lost, among) = meter.losses(latency: settings.latency)
+                    let (lost, among) = meter.estimateLosses(latency: settings.latency)
                     let expected = Double(among) * Double(perMillion) / 1_000_000
                     let deviation = expected.squareRoot()
                     #expect(
@@ -71,8 +71,8 @@ import Testing
     }
 
     @Test("nothing tells nothing") func empty() {
-        let meter = BurstMeter()
+        let meter = LinkQualityEstimator()
         #expect(meter.count == 0 && meter.throughput == nil)
-        #expect(meter.losses(latency: 5) == (0, 0))
+        #expect(meter.estimateLosses(latency: 5) == (0, 0))
     }
 }

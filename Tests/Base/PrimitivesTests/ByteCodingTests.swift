@@ -8,20 +8,20 @@ struct ByteCodingTests {
             "", "orders", "\u{FEFF}caf\u{E9}\0", String(repeating: "\u{1F30A}", count: 40),
         ]
         var writer = ByteWriter()
-        for number in numbers { writer.varint(number) }
-        for text in texts { writer.string(text) }
-        writer.block([])
+        for number in numbers { writer.writeVarint(number) }
+        for text in texts { writer.writeString(text) }
+        writer.writeSizedBytes([])
         var reader = ByteReader(writer.bytes)
-        for number in numbers { #expect(try reader.varint() == number) }
-        for text in texts { #expect(try Array(reader.string().utf8) == Array(text.utf8)) }
-        #expect(try reader.block() == [])
+        for number in numbers { #expect(try reader.readVarint() == number) }
+        for text in texts { #expect(try Array(reader.readString().utf8) == Array(text.utf8)) }
+        #expect(try reader.readSizedBytes() == [])
         #expect(reader.isAtEnd)
     }
 
     @Test(arguments: [[], [0x80], Self.continued + [2], Self.continued + [0x81, 0]])
     func truncatedOrOverflowingVarintsAreRejected(bytes: [UInt8]) {
         var reader = ByteReader(bytes)
-        #expect(throws: DecodingError.self) { try reader.varint() }
+        #expect(throws: DecodingError.self) { try reader.readVarint() }
     }
 
     @Test(
@@ -29,7 +29,7 @@ struct ByteCodingTests {
     )
     func malformedStringsAreRejected(bytes: [UInt8]) {
         var reader = ByteReader(bytes)
-        #expect(throws: DecodingError.self) { try reader.string() }
+        #expect(throws: DecodingError.self) { try reader.readString() }
     }
 
     private static let continued = [UInt8](repeating: 0xFF, count: 9)

@@ -3,14 +3,14 @@ import Testing
 
 @Suite("Ranges of keys") struct KeyRangeTests {
     /// Few, so that they often meet; in ascending order.
-    private static let boundaries: [KeyBoundary] = [0, 1, 1 << 63, Token.max].flatMap { token in
+    private static let boundaries: [KeyBoundary] = [0, 1, 1 << 63, HashToken.max].flatMap { token in
         [[], [0], [0, 0], [7]].map { KeyBoundary(token, rest: $0) }
     }
     private static let keys = Self.boundaries.map(\.bytes)
 
     private static func range(_ random: inout SplitMix64) -> KeyRange {
-        let start = Int(random.below(UInt64(self.boundaries.count)))
-        let end = start + 1 + Int(random.below(UInt64(self.boundaries.count - start)))
+        let start = Int(random.next(below: UInt64(self.boundaries.count)))
+        let end = start + 1 + Int(random.next(below: UInt64(self.boundaries.count - start)))
         return KeyRange(
             start: self.boundaries[start],
             end: end < self.boundaries.count ? self.boundaries[end] : nil
@@ -23,7 +23,7 @@ import Testing
             #expect(KeyBoundary(key: one.bytes) == one)
             for other in Self.boundaries {
                 let isBefore = one.bytes.lexicographicallyPrecedes(other.bytes)
-                #expect((one < other) == isBefore && other.isAbove(one.bytes) == isBefore)
+                #expect((one < other) == isBefore && other.isAfterKey(one.bytes) == isBefore)
             }
         }
     }
@@ -55,12 +55,12 @@ import Testing
         var (levels, others) = (KeyRangeProgress(), KeyRangeProgress())
         var model = Self.keys.map { _ in UInt64(0) }
         for step in 0..<12 {
-            let (range, level) = (Self.range(&random), random.below(6))
+            let (range, level) = (Self.range(&random), random.next(below: 6))
             if step % 3 == 0 {
-                others.raise(range, to: level)
-                levels.raise(to: others)
+                others.advance(range, to: level)
+                levels.mergeMaximum(with: others)
             } else {
-                levels.raise(range, to: level)
+                levels.advance(range, to: level)
             }
             for place in model.indices where range.contains(Self.keys[place]) {
                 model[place] = max(model[place], level)
@@ -68,7 +68,7 @@ import Testing
             #expect(Self.keys.map(levels.progress) == model && levels.highest == model.max())
             let asked = Self.range(&random)
             let inside = model.indices.filter { asked.contains(Self.keys[$0]) }
-            #expect(levels.lowest(in: asked) == inside.map { model[$0] }.min())
+            #expect(levels.minimumProgress(in: asked) == inside.map { model[$0] }.min())
         }
     }
 }

@@ -11,9 +11,9 @@ import Testing
 
     /// When what waited is delivered after the change, in seconds from then on.
     private func delays(after settings: LinkSettings) -> [UInt64] {
-        var link = Link(LinkSettings(bandwidth: UInt64(Self.size)), seed: 1)
+        var link = EmulatedLink(LinkSettings(bandwidth: UInt64(Self.size)), seed: 1)
         for _ in 0..<Self.count { _ = link.deliveryTime(sentAt: self.sentAt, size: Self.size) }
-        link.change(to: settings, now: self.now)
+        link.updateSettings(settings, now: self.now)
         return (0..<Self.count).compactMap { _ in
             let at = link.deliveryTime(sentAt: self.sentAt, size: Self.size)
             return at.map { $0 > self.now ? $0.since(self.now) / .seconds(1) : 0 }

@@ -3,7 +3,7 @@ import Testing
 
 struct NumberIndexTests {
     @Test func agreesWithADictionary() {
-        var (index, model) = (NumberIndex(), [UInt64: Int]())
+        var (index, model) = (SortedIntegerMap(), [UInt64: Int]())
         var random = SplitMix64(seed: 1)
         let numbers: [UInt64] = [0, 1, 2, 3, 7, 1 << 48, .max - 1, .max]
         for step in 0..<200 {

@@ -9,7 +9,7 @@ import Testing
         var last = Instant.zero
         return (0..<60_000 as Range<UInt64>).map { step in
             let committed = Instant(nanoseconds: .seconds(5) + step * .milliseconds(1))
-            last = max(last, self.delay.releaseTime(committedAt: committed, link: way))
+            last = max(last, self.delay.earliestSendTime(committedAt: committed, link: way))
             return last.since(committed)
         }
     }
@@ -28,6 +28,6 @@ import Testing
         #expect(self.waits(way: 7) == self.waits(way: 7))
         #expect(self.waits(way: 7) != self.waits(way: 8))
         let committed = Instant(nanoseconds: 5)
-        #expect(ReplicationDelay.none.releaseTime(committedAt: committed, link: 1) == committed)
+        #expect(ReplicationDelay.none.earliestSendTime(committedAt: committed, link: 1) == committed)
     }
 }

@@ -19,7 +19,7 @@ import Topology
     }
 
     private func fault(_ line: String) throws -> Fault {
-        try Fault(self.request(line).spec, FaultTargets(self.topology))
+        try Fault(self.request(line).spec, FaultTargetResolver(self.topology))
     }
 
     @Test("a selector's members are beside the effect") func flat() throws {
@@ -48,9 +48,9 @@ import Topology
         }
         #expect(plan.gatewayRules.map(\.id) == ["f1"])
         #expect([0, 1].map { plan.triggerRules(in: $0).count } == [0, 1])
-        #expect(plan.pausedTargets(of: 0).isEmpty && plan.pausedKeys(of: 1).map(\.target) == [0])
-        #expect([0, 1].map { plan.endpoint(of: $0).outage } == ["fails some requests", nil])
-        #expect([0, 1].map { plan.disk(of: $0).latency } == [.seconds(10), .seconds(6)])
+        #expect(plan.pausedDestinations(of: 0).isEmpty && plan.pausedKeys(of: 1).map(\.target) == [0])
+        #expect([0, 1].map { plan.endpointEffect(of: $0).outage } == ["fails some requests", nil])
+        #expect([0, 1].map { plan.diskEffect(of: $0).latency } == [.seconds(10), .seconds(6)])
         #expect(plan.faults == Set(lines.indices))
         for id in lines.indices { plan.remove(fault: id) }
         #expect(plan.faults.isEmpty)
@@ -64,7 +64,7 @@ import Topology
         var end: UInt64 = 0
         for step in schedule.steps {
             let request = try self.request(step.line)
-            #expect(try !Fault(request.spec, FaultTargets(self.topology)).wipes)
+            #expect(try !Fault(request.spec, FaultTargetResolver(self.topology)).wipes)
             #expect(step.atMs > end && request.timing.forMs > 0)
             end = step.atMs + request.timing.forMs
         }

@@ -48,15 +48,15 @@ private func rejection(_ line: String) -> UsageError? {
             let command = try parsed(line)
             #expect(command.spec.name == "fault slow")
             #expect(command.positionals == ["us-east-1", "eu-west-1"])
-            #expect(command.value("--latency") == "200ms")
-            #expect(command.has("--one-way") && !command.has("--loss"))
+            #expect(command.optionValue("--latency") == "200ms")
+            #expect(command.hasOption("--one-way") && !command.hasOption("--loss"))
         }
     }
 
     @Test("a value may begin with a minus sign, and the last of two wins")
     func signedValue() throws {
         let command = try parsed("fault clock eu-west-1 --offset 1s --offset -500ms")
-        #expect(command.value("--offset") == "-500ms")
+        #expect(command.optionValue("--offset") == "-500ms")
     }
 
     @Test("two dashes end the options")
@@ -160,7 +160,7 @@ private func rejection(_ line: String) -> UsageError? {
         let help = HelpText(commands: CommandCatalog.all, style: .plain)
         for spec in CommandCatalog.all {
             #expect(!spec.examples.isEmpty, "\(spec.name)")
-            #expect(try help.text(for: spec.path).contains(spec.usage))
+            #expect(try help.render(for: spec.path).contains(spec.usage))
             for example in spec.examples {
                 #expect(
                     try parsed(String(example.line.dropFirst("atoll ".count))).spec.name
@@ -173,9 +173,9 @@ private func rejection(_ line: String) -> UsageError? {
     @Test("what only other commands write is not in help, and is not suggested")
     func internalOptions() throws {
         let help = HelpText(commands: CommandCatalog.all, style: .plain)
-        let text = try help.text(for: ["up"], isFull: true)
+        let text = try help.render(for: ["up"], isFull: true)
         #expect(text.contains("--detach ") && !text.contains("--detached"))
-        #expect(try parsed("up --detached").has("--detached"))
+        #expect(try parsed("up --detached").hasOption("--detached"))
         #expect(rejection("up --detachd")?.hint.contains("\"--detach\"") == true)
     }
 
@@ -202,7 +202,7 @@ private func rejection(_ line: String) -> UsageError? {
         #expect(try parsed("faults").clusterOption.isEmpty)
         let view = FaultView(.plain, clusterOption: try parsed("faults --cluster mine").clusterOption)
         #expect(
-            view.injected(.init { $0.id = "f1" }).hasSuffix(
+            view.renderInjectedFault(.init { $0.id = "f1" }).hasSuffix(
                 "heal it: atoll heal f1 --cluster mine\n"
             )
         )
@@ -217,7 +217,7 @@ private func rejection(_ line: String) -> UsageError? {
 
 @Suite("Command lines of faults become requests") struct FaultCommandTests {
     private static func body(_ line: String) throws -> JSONValue {
-        JSONValue(encoding: try FaultCommand.request(try parsed(line)))
+        JSONValue(encoding: try FaultCommand.makeRequest(from: try parsed(line)))
     }
 
     @Test("quantities are sent in the units of the control API")
@@ -271,7 +271,7 @@ private func rejection(_ line: String) -> UsageError? {
     @Test("a number without unit is refused with what may be written")
     func units() throws {
         let command = try parsed("fault slow a b --latency 3")
-        let error = #expect(throws: ClusterError.self) { try FaultCommand.request(command) }
+        let error = #expect(throws: ClusterError.self) { try FaultCommand.makeRequest(from: command) }
         #expect(error?.hint.contains("70ms") == true)
     }
 }

@@ -13,7 +13,7 @@ import Topology
         let text = "regions: [us-east-1, eu-west-1]\nnetwork: {latency: none}\n"
         let topology = try Topology(yaml: Array(text.utf8), path: "t.yaml")
         return try #require(throws: FaultError.self) {
-            try Fault(json.decoded(as: FaultRequest.self).spec, FaultTargets(topology))
+            try Fault(json.decoded(as: FaultRequest.self).spec, FaultTargetResolver(topology))
         }
     }
 
@@ -59,7 +59,7 @@ import Topology
             ($0.ageMs, $0.remainingMs) = (3_000, 30_000)
         }
         func row() -> String? {
-            let lines = FaultView(.plain, clusterOption: "").list([fault]).split(separator: "\n")
+            let lines = FaultView(.plain, clusterOption: "").renderFaultList([fault]).split(separator: "\n")
             return lines.dropFirst().first.map { String($0) }
         }
         #expect(row() == "f1  slow a ⇄ b +12s  3.0 s    30.0 s  being measured")
@@ -85,7 +85,7 @@ import Topology
     func late(end: FaultStatus.End?, text: String) {
         let fault = FaultStatus { ($0.id, $0.title, $0.endedBefore) = ("f1", "kill a", end) }
         let report = HealReport { $0.healed = [fault] }
-        #expect(FaultView(.plain, clusterOption: "").healed(report, isAll: false) == text)
+        #expect(FaultView(.plain, clusterOption: "").renderHealReport(report, isAll: false) == text)
     }
 }
 
@@ -104,9 +104,9 @@ import Topology
         table.notCompared = left.compactMap { try? $0.decoded() }
         var report = SupervisorAPI.Diff { ($0.result, $0.tables) = (table.result, [table]) }
         let defaults = JSONValue(encoding: SupervisorAPI.Diff.Missing())
-        report.missing = missing.compactMap { try? $0.adding(defaults).decoded() }
+        report.missing = missing.compactMap { try? $0.addingMembers(defaults).decoded() }
         report.backlogChanges = UInt64(missing.count)
-        return ComparisonView(
+        return ReplicaDiffView(
             report,
             style: .plain,
             arguments: " notes",
@@ -179,9 +179,9 @@ import Topology
             "regions": [], "nodes": [], "directory": "/tmp/tour/.atoll/c",
         ]
         var state = try #require(ClusterState(json: json))
-        #expect(state.command("down") == "cd /tmp/tour && atoll down")
+        #expect(state.shellCommand("down") == "cd /tmp/tour && atoll down")
         state.directory = "/data/clusters/c"
-        #expect(state.command("down") == "ATOLL_DIR=/data/clusters atoll down")
-        #expect(LocalClusterDiscovery.cluster(of: getpid()) == nil)
+        #expect(state.shellCommand("down") == "ATOLL_DIR=/data/clusters atoll down")
+        #expect(LocalClusterDiscovery.findCluster(of: getpid()) == nil)
     }
 }

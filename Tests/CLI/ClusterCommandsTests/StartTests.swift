@@ -78,9 +78,9 @@ import Testing
             let stays = await PortCheck(on: loop) { port in
                 queries += 1
                 return PortCheck.isHolderOrphaned(port)
-            }.conflicts(ports)
-            loop.timer(afterNanoseconds: 200_000_000) { listener.close() }
-            let goes = await PortCheck(on: loop, isHolderExiting: { _ in true }).conflicts(ports)
+            }.findConflicts(ports)
+            loop.startTimer(afterNanoseconds: 200_000_000) { listener.close() }
+            let goes = await PortCheck(on: loop, isHolderExiting: { _ in true }).findConflicts(ports)
             return ([stays, goes], queries)
         }
         try #require(found.count == 2)
@@ -121,11 +121,11 @@ import Testing
     func line() throws {
         let start = try self.start("./my own.yaml", "--detach", "--fresh", "--port-offset", "500")
         #expect(
-            start.line(adding: [("--port-offset", "1500")])
+            start.commandLine(adding: [("--port-offset", "1500")])
                 == "atoll up './my own.yaml' --detach --fresh --port-offset 1500"
         )
         #expect(
-            start.line(without: StartCommand.dataResetOptions, adding: [("--fresh-region", "us-east-1")])
+            start.commandLine(without: StartCommand.dataResetOptions, adding: [("--fresh-region", "us-east-1")])
                 == "atoll up './my own.yaml' --detach --port-offset 500 --fresh-region us-east-1"
         )
         #expect(try self.start().freshStartLine == "atoll up --fresh")
@@ -136,10 +136,10 @@ import Testing
         let path = "/tmp/atoll-record-\(getpid())"
         defer { try? Files.remove(path) }
         let start = try self.start("--record", path)
-        #expect(start.line() == "atoll up --record \(path)")
+        #expect(start.commandLine() == "atoll up --record \(path)")
         try Files.createDirectory(path)
-        try Files.write([1], to: Recording(path).clients)
-        #expect(start.line() == "atoll up")
+        try Files.write([1], to: HistoryRecordingFiles(path).clients)
+        #expect(start.commandLine() == "atoll up")
     }
 
     @Test("the process in the background is asked for the same, and names what was asked")
@@ -147,7 +147,7 @@ import Testing
         let words = try self.start("--detach", "--die-with-parent", "--cluster=c").detachedArguments
         #expect(words == ["up", "--cluster", "c", "--detached"])
         let start = try self.start("--cluster", "c", "--detached")
-        #expect(start.isDetached && start.line() == "atoll up --cluster c --detach")
+        #expect(start.isDetached && start.commandLine() == "atoll up --cluster c --detach")
     }
 
     @Test("a start in the background that failed is one error")

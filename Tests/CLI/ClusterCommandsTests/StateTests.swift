@@ -34,10 +34,10 @@ import Testing
         var state = try #require(ClusterState(json: self.json))
         let text = "stopped c; its data stays in /c\n"
         let start = "to start it again: atoll up /t.yaml --cluster c --port-offset 100\n"
-        #expect(DownCommand.text(state, directory: "/c") == text + start)
+        #expect(DownCommand.stoppedMessage(for: state, directory: "/c") == text + start)
         state.historyGap = "a region does not answer"
         state = try #require(ClusterState(json: state.json))
-        let lines = DownCommand.text(state, directory: "/c").split(separator: "\n")
+        let lines = DownCommand.stoppedMessage(for: state, directory: "/c").split(separator: "\n")
         #expect(
             lines.count == 3
                 && lines[2].hasPrefix(
@@ -95,21 +95,21 @@ import Testing
 
     @Test("a recording has a folder of its own, and does not begin where another one lies")
     func recordings() throws {
-        let recording = Recording("/tmp/atoll-recording-\(getpid())/monday")
-        defer { try? Files.remove(Files.directory(of: recording.folder)) }
+        let recording = HistoryRecordingFiles("/tmp/atoll-recording-\(getpid())/monday")
+        defer { try? Files.remove(Files.parentDirectory(of: recording.folder)) }
         try recording.checkIsEmpty()
         try Files.createDirectory(recording.folder)
         // All that is there after a start that failed.
         try Files.write(Array("{\"type\":\"history\",}\n".utf8), to: recording.clients)
         try recording.checkIsEmpty()
-        for name in [recording.clients, recording.partPath(of: "us-east-1-a")] {
+        for name in [recording.clients, recording.nodeFilePath(of: "us-east-1-a")] {
             try Files.write([1], to: name)
             let error = try #require(throws: ClusterError.self) { try recording.checkIsEmpty() }
             #expect(error.message.hasPrefix(name) && error.hint.contains("rm "))
             try Files.remove(name)
         }
         try Files.write([1], to: recording.folder + "/letter.txt")
-        for other in [recording, Recording(recording.folder + "/letter.txt")] {
+        for other in [recording, HistoryRecordingFiles(recording.folder + "/letter.txt")] {
             let error = try #require(throws: ClusterError.self) { try other.checkIsEmpty() }
             #expect(error.hint == "Choose another folder: --record FOLDER")
         }
@@ -117,14 +117,14 @@ import Testing
 
     @Test("a recording's parts begin with the clients'")
     func parts() throws {
-        let recording = Recording("/tmp/atoll-parts-\(getpid())")
+        let recording = HistoryRecordingFiles("/tmp/atoll-parts-\(getpid())")
         defer { try? Files.remove(recording.folder) }
         #expect(recording.parts.isEmpty)
         try Files.createDirectory(recording.folder)
-        let parts = [recording.clients, recording.partPath(of: "a-b"), recording.partPath(of: "z-a")]
+        let parts = [recording.clients, recording.nodeFilePath(of: "a-b"), recording.nodeFilePath(of: "z-a")]
         for part in parts.reversed() { try Files.write([], to: part) }
         try Files.write([], to: recording.folder + "/notes.txt")
-        #expect(recording.parts == parts && Recording(clients: parts[0]) == recording)
+        #expect(recording.parts == parts && HistoryRecordingFiles(clients: parts[0]) == recording)
     }
 
     @Test("a supervisor whose process id was reused is not running")
@@ -221,7 +221,7 @@ import Testing
                                 200,
                                 [
                                     "path": .string(request.path),
-                                    "q": .string(request.value("q") ?? ""),
+                                    "q": .string(request.queryValue("q") ?? ""),
                                 ]
                             )
                         )
@@ -281,7 +281,7 @@ import Testing
             var order: [Int] = []
             var left = 5
             for index in 0..<5 {
-                MainLoop.start {
+                MainLoop.startTask {
                     await loop.sleep(milliseconds: UInt64(5 - index) * 100)
                     order.append(index)
                     left -= 1

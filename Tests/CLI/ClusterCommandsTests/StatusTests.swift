@@ -74,7 +74,7 @@ private struct Region {
     @Test("of two that lead a partition the later one counts")
     func twice() throws {
         let region = Region(leads: [[1: 3, 2: 3, 3: 3, 4: 3], [1: 5], [:]]).status
-        let report = try #require(TableReport.all(in: region).first)
+        let report = try #require(TableReport.collectTables(in: region).first)
         #expect(report.items == .exact(100) && report.ledCount == 4)
         #expect(report.partitions.first?.leaderReport?.leader == "r-1")
     }
@@ -96,7 +96,7 @@ private struct Region {
         let nodes = [
             node(version: 5, [("again", 1), ("gone", 2)]), node(version: 8, [("again", 3)]),
         ]
-        let reports = TableReport.all(in: ClusterStatus.Region { $0.nodes = nodes })
+        let reports = TableReport.collectTables(in: ClusterStatus.Region { $0.nodes = nodes })
         #expect(reports.map(\.name) == ["again"] && reports.map(\.items) == [.exact(3)])
     }
 

@@ -51,8 +51,8 @@ struct TopologyCommandTests {
         let files = TopologyFiles(folders: [folder.path])
         #expect(files.names == ["bad"])
         #expect(TopologyCommand.check("bad", files: files).output == result.output)
-        #expect(try files.path(of: "bad") == path)
-        #expect(throws: TopologyError.self) { try files.path(of: folder.path) }
+        #expect(try files.resolvePath(of: "bad") == path)
+        #expect(throws: TopologyError.self) { try files.resolvePath(of: folder.path) }
     }
 
     @Test("an unknown name lists those that there are")

@@ -149,8 +149,8 @@ import Testing
         )
         var bytes: [UInt8] = []
         for text in ["id"] + texts {
-            _ = plain.record([.string(text)])
-            bytes += escaping.record([.string(text)])
+            _ = plain.encodeRecord([.string(text)])
+            bytes += escaping.encodeRecord([.string(text)])
         }
         let file = String(decoding: bytes, as: UTF8.self)
         #expect(file == "id\n'=1+1\n''=1\n'''@a\n'a\n-5\n\" b \"\n" && escaping.warning == nil)

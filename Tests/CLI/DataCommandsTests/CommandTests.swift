@@ -27,7 +27,7 @@ import Testing
     }
 
     @Test("names and values of a filter get placeholders") func filter() throws {
-        let json = try ExportFilterBuilder.specification(
+        let json = try ExportFilterBuilder.makeSpecification(
             where: #"year != -1.5 and not (begins_with("a b".c[2], 'it''s') OR year IN (true))"#,
             select: "year, size"
         )
@@ -41,7 +41,7 @@ import Testing
         #expect(json?["ExpressionAttributeNames"] == names)
         #expect(json?["ExpressionAttributeValues"] == values)
         #expect(throws: ClusterError.self) {
-            try ExportFilterBuilder.specification(where: "a = 'b", select: nil)
+            try ExportFilterBuilder.makeSpecification(where: "a = 'b", select: nil)
         }
     }
 

@@ -7,7 +7,7 @@ import Testing
 /// with triggers or procedures whose bodies insert rows.
 @Suite("Dumps") struct DumpTests {
     private static func path(_ name: String) -> String {
-        Files.directory(of: #filePath) + "/Dumps/\(name).sql"
+        Files.parentDirectory(of: #filePath) + "/Dumps/\(name).sql"
     }
 
     @Test(

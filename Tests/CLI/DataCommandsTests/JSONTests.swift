@@ -26,8 +26,8 @@ private struct Reading {
         do throws(ClusterError) {
             var input = try ImportInput(path)
             input.from = from
-            let source = try FileFormat(of: input).source(input)
-            try source.read { row in
+            let source = try FileFormat(of: input).openSource(input)
+            try source.forEachRow { row in
                 switch row.cells {
                 case .success(let cells):
                     self.items.append(AttributeMap(cells.map { (Array($0.name.utf8), $0.value) }))
@@ -174,7 +174,7 @@ private let both: [AttributeMap] = [["pk": "a"], ["pk": "b"]]
         ]
         let isPretty = Bool.random(using: &random)
         let text = (forms.randomElement(using: &random) ?? [])
-            .map { isPretty ? $0.pretty() : String(decoding: $0.serialized(), as: UTF8.self) }
+            .map { isPretty ? $0.prettyPrinted() : String(decoding: $0.serialized(), as: UTF8.self) }
             .joined(separator: ["\n", "\r\n", "\n\n", "", " "].randomElement(using: &random) ?? "")
         let reading = try Reading((Bool.random(using: &random) ? "\u{FEFF}" : "") + text)
         let isEqual = reading.items == texts.map { ["t": .string(Array($0.utf8))] }
@@ -183,7 +183,7 @@ private let both: [AttributeMap] = [["pk": "a"], ["pk": "b"]]
 
     @Test("an export must match its manifests") func manifests() throws {
         let data = "{'Item':\(a)}\n{'Item':\(b)}\n"
-        let checksum = Digest.checksum(of: data.utf8.map { $0 == 0x27 ? 0x22 : $0 })
+        let checksum = Digest.base64MD5(of: data.utf8.map { $0 == 0x27 ? 0x22 : $0 })
         func read(_ changes: [String: String?]) throws -> Reading {
             let folder = NSTemporaryDirectory() + "atoll-export-\(UUID().uuidString)"
             try Files.createDirectory(folder + "/data")

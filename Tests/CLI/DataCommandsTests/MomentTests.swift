@@ -24,8 +24,8 @@ import Testing
         ]
     )
     func read(text: String, printed: String) throws {
-        let moment = try #require(RestoreTimeFormat.read(text, now: Self.now, offset: 3_600))
-        #expect(TimeText.localTime(moment, now: Self.now, offset: 3_600) == printed)
+        let moment = try #require(RestoreTimeFormat.parse(text, now: Self.now, offset: 3_600))
+        #expect(LocalTimeFormat.localTime(moment, now: Self.now, offset: 3_600) == printed)
     }
 
     @Test(
@@ -36,7 +36,7 @@ import Testing
             "१०:४२",
         ]
     )
-    func rejects(text: String) { #expect(RestoreTimeFormat.read(text, now: Self.now, offset: 3_600) == nil) }
+    func rejects(text: String) { #expect(RestoreTimeFormat.parse(text, now: Self.now, offset: 3_600) == nil) }
 
     /// Stamps and leads are in milliseconds; `a` has won.
     private func moments(

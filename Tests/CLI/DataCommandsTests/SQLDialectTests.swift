@@ -19,14 +19,14 @@ import UserText
         defer { withExtendedLifetime(file) {} }
         try Files.write(Array(bytes), to: file.path)
         let input = try ImportInput(file.path, encoding: encoding)
-        let source = try FileFormat(of: input).source(input)
-        let converter = RowConverter(try MappingProposer(source).mapping(table: "shop"), for: source)
+        let source = try FileFormat(of: input).openSource(input)
+        let converter = RowConverter(try ImportMappingProposer(source).proposeMapping(table: "shop"), for: source)
         var rows: [Row] = []
-        try source.read { row in
+        try source.forEachRow { row in
             rows.append(row)
             return true
         }
-        let items = try rows.map { try converter.item(of: $0, number: 0).item.unpacked() }
+        let items = try rows.map { try converter.makeItem(from: $0, number: 0).item.unpacked() }
         return (source.format, items, source.warnings.joined(separator: "\n"))
     }
 

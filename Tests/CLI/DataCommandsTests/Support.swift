@@ -29,19 +29,19 @@ struct Imported {
     {
         let input = try ImportInput(path)
         let format = try FileFormat(of: input)
-        let source = try format.source(input, csv: csv)
+        let source = try format.openSource(input, csv: csv)
         self.warnings = source.warnings
         // Also a proposal goes through its text, which must say all of it.
-        let text = try yaml ?? MappingProposer(source).mapping(table: "shop", key: key).yaml
+        let text = try yaml ?? ImportMappingProposer(source).proposeMapping(table: "shop", key: key).yaml
         let mapping = try ImportMapping(yaml: Array(text.utf8), path: "m.yaml", for: source)
         let converter = RowConverter(mapping, for: source)
         var (items, rejections) = ([AttributeMap](), [String]())
         var counts = source.relations.map { _ in 0 }
-        try source.read { row in
+        try source.forEachRow { row in
             guard converter.hasRule(for: row.relation) else { return true }
             counts[row.relation] += 1
             do throws(RowRejection) {
-                let found = try converter.item(of: row, number: counts[row.relation])
+                let found = try converter.makeItem(from: row, number: counts[row.relation])
                 items.append(found.item.unpacked())
             } catch {
                 rejections.append("\(row.line ?? 0): \(error.reason)")

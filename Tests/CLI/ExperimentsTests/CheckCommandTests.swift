@@ -169,7 +169,7 @@ private func status(_ words: String...) throws -> Int32 {
             return
         }
         let text = try HelpText(commands: HistoryCheckCommand.all, style: .plain)
-            .text(for: path, isFull: true)
+            .render(for: path, isFull: true)
         #expect(text.contains("atoll history check monday --staleness 1s"))
         guard case .run(let command) = try parser.parse(["history", "check", "a", "b", "c", "d"])
         else {

@@ -4,7 +4,7 @@ import Testing
 @Suite("The ring beside theory") struct PlacementStudyTests {
     @Test("a thousand nodes are loaded and relieved as theory says")
     func placement() {
-        let study = PlacementStudy(nodes: 1_000)
+        let study = RingBalanceAnalysis(nodes: 1_000)
         #expect(abs(study.deviation - study.deviationInTheory) < study.deviationInTheory / 10)
         #expect(study.most < 300 * 14 / 10 && study.least > 300 * 6 / 10)
         for change in study.changes {

@@ -5,12 +5,12 @@ import Topology
 
 @Suite("Experiment files") struct PlanReaderTests {
     private func plan(_ text: String) throws -> ExperimentPlan {
-        try PlanReader.plan(Array(text.utf8), path: "nightly.yaml")
+        try ExperimentReader.parsePlan(Array(text.utf8), path: "nightly.yaml")
     }
 
     private func faults(_ text: String) -> [String] {
         do throws(TopologyError) {
-            _ = try PlanReader.plan(Array(text.utf8), path: "f")
+            _ = try ExperimentReader.parsePlan(Array(text.utf8), path: "f")
             return []
         } catch {
             return error.diagnostics.map(\.description)

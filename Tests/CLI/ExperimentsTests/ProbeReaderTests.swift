@@ -6,7 +6,7 @@ import Topology
     private func messages(_ lines: String) -> [String] {
         let text = "regions: [us-east-1, eu-west-1]\nprogram: ./shop\n" + lines
         do throws(TopologyError) {
-            _ = try PlanReader.plan(Array(text.utf8), path: "e.yaml")
+            _ = try ExperimentReader.parsePlan(Array(text.utf8), path: "e.yaml")
             return []
         } catch {
             return error.diagnostics.map(\.message)

@@ -10,7 +10,7 @@ import Testing
 @Suite("Replays") struct ReplayTests {
     private static func film(
         _ seed: UInt64,
-        _ bug: Primitives.Bug? = nil,
+        _ bug: Primitives.InjectedBug? = nil,
         messagesMax: Int = 200_000
     ) throws
         -> (json: JSONValue, report: SimulationReport)
@@ -18,14 +18,14 @@ import Testing
         var given = ScenarioGenerator.Overrides()
         given.duration = .seconds(10)
         given.throttles = false
-        let scenario = ScenarioGenerator.scenario(seed: seed, given)
+        let scenario = ScenarioGenerator.makeScenario(seed: seed, overrides: given)
         var options = SimulationOptions()
         options.bug = bug
         options.checksInvariants = true
         options.sampling = RunSamplingOptions()
         let report = Simulator.run(scenario, options)
         let film = SimulationTimelineBuilder(scenario, report).build(title: "a", messagesMax: messagesMax)
-        return (try JSONValue(parsing: film.bytes()), report)
+        return (try JSONValue(parsing: film.serialized()), report)
     }
 
     @Test("a seed has one film") func isTheSame() throws {
@@ -55,7 +55,7 @@ import Testing
         var given = ScenarioGenerator.Overrides()
         given.duration = .seconds(2)
         given.plan = ClusterPlan(name: "two", regions: ["a", "b"], nodesPerRegion: 1)
-        var scenario = ScenarioGenerator.scenario(seed: 1, given)
+        var scenario = ScenarioGenerator.makeScenario(seed: 1, overrides: given)
         scenario.faults = [(0, 1), (1, 0)].map { from, to in
             PlannedFault(at: .seconds(1), lasts: .seconds(1) / 2, fault: .cut(from: from, to: to))
         }
@@ -88,11 +88,11 @@ import Testing
     @Test(
         "failures of every kind have a path",
         arguments: [
-            (4, Primitives.Bug.tieByArrival), (4, .tombstoneDropped), (4, .readWithoutLease),
+            (4, Primitives.InjectedBug.tieByArrival), (4, .tombstoneDropped), (4, .readWithoutLease),
             (1, .staleMapAccepted),
-        ] as [(UInt64, Primitives.Bug)]
+        ] as [(UInt64, Primitives.InjectedBug)]
     )
-    func everyKindHasPath(seed: UInt64, bug: Primitives.Bug) throws {
+    func everyKindHasPath(seed: UInt64, bug: Primitives.InjectedBug) throws {
         let (film, report) = try Self.film(seed, bug)
         #expect(!report.failures.isEmpty)
         let path = try #require(film["verdict"]?["path"]?.array)

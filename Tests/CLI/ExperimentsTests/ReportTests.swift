@@ -27,7 +27,7 @@ import Testing
         let lines = [
             self.line("late < 1s", "held", "31 ms", 0), self.line("lost < 4", "broken", "10", 10),
         ]
-        let text = JUnit.text(self.report("broken", lines))
+        let text = JUnitReport.render(self.report("broken", lines))
         #expect(text.contains("tests=\"2\" failures=\"1\" errors=\"0\""))
         #expect(text.contains("name=\"&lt;Lose&gt; &amp; &quot;win&quot;\""))
         let message = "lost &lt; 4: measured 10, first breach at 44.7 s"
@@ -36,7 +36,7 @@ import Testing
 
     @Test("an experiment that says nothing fails in continuous integration")
     func undecided() {
-        let text = JUnit.text(
+        let text = JUnitReport.render(
             self.report("undecided", [self.line("lost = 0", "undecided", "?", 0)])
         )
         #expect(text.contains("<skipped") && text.contains("<error message=\"why\"/>"))
@@ -46,7 +46,7 @@ import Testing
     func page() throws {
         var report = self.report("held", [])
         report["title"] = "</script><script>alert(1)</script>"
-        let page = String(decoding: ReportFiles.html(report), as: UTF8.self)
+        let page = String(decoding: ReportFiles.renderHTML(report), as: UTF8.self)
         #expect(!page.contains("alert(1)</script>"))
         #expect(page.contains("\\u003c/script>\\u003cscript>alert(1)"))
         #expect(!page.contains("REPORT_JSON"))
@@ -59,11 +59,11 @@ import Testing
             let line = self.line("lost < 9", result, "\(value)", value)
             return self.report(result, [line], seed: "\(index + 1)")
         }
-        let json = ReportSeries(reports: runs).json
+        let json = MultiRunReport(reports: runs).json
         #expect(json["verdict"] == "broken" && json["seed"] == "2")
         #expect(json["reason"] == "2 of 3 runs passed; seed 2: why")
-        let line = json.list("expectations")[0]
+        let line = json.arrayMember("expectations")[0]
         #expect(line["measured"] == "4" && line["worst"] == "9" && line["result"] == "broken")
-        #expect(json.list("runs").count == 3)
+        #expect(json.arrayMember("runs").count == 3)
     }
 }

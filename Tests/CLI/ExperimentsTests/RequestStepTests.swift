@@ -5,7 +5,7 @@ import Topology
 @Suite("Steps that begin at a request") struct RequestStepTests {
     private func plan(_ steps: String) throws(TopologyError) -> ExperimentPlan {
         let text = "regions: [us-east-1, eu-west-1]\nprogram: ./tests\nsteps: [\(steps)]"
-        return try PlanReader.plan(Array(text.utf8), path: "f")
+        return try ExperimentReader.parsePlan(Array(text.utf8), path: "f")
     }
 
     @Test("they are ordered by request, and their followers count from the same request")

@@ -4,10 +4,10 @@ import Testing
 import Topology
 
 @Suite("Durations, comparisons and comments in experiments") struct TypedFormTests {
-    typealias Relation = ExperimentMetrics.Expectation.Relation
+    typealias Relation = ExperimentMetrics.Expectation.Comparison
 
     private func plan(_ text: String) throws(TopologyError) -> ExperimentPlan {
-        try PlanReader.plan(Array("regions: [us-east-1, eu-west-1]\n\(text)".utf8), path: "f")
+        try ExperimentReader.parsePlan(Array("regions: [us-east-1, eu-west-1]\n\(text)".utf8), path: "f")
     }
 
     @Test(

@@ -6,13 +6,13 @@ import Testing
 
 @Suite("Comparing runs with a baseline") struct BaselineTests {
     /// For each applied write of a run, the position of its counterpart in the baseline.
-    private func counterparts(_ baseline: Baseline, _ steps: Step...) -> [Int?] {
-        baseline.versions(in: Run(steps)).values.joined().sorted { $0.index < $1.index }
-            .map { baseline.counterpart(of: $0)?.index }
+    private func counterparts(_ baseline: TestBaseline, _ steps: Step...) -> [Int?] {
+        baseline.groupWritesByItem(in: Run(steps)).values.joined().sorted { $0.index < $1.index }
+            .map { baseline.matchingWrite(for: $0)?.index }
     }
 
     @Test("generated keys are paired in the order of their first write") func generatedKeys() {
-        let test = Baseline(putItem("z"), putItem("y"), deleteItem("z"), second: [putItem("x")])
+        let test = TestBaseline(putItem("z"), putItem("y"), deleteItem("z"), second: [putItem("x")])
         check(self.counterparts(test, putItem("a"), putItem("b"), deleteItem("a")), is: [0, 1, 2])
         check(
             self.counterparts(test, putItem("a"), putItem("b"), deleteItem("b")),
@@ -23,7 +23,7 @@ import Testing
 
     @Test("fixed keys keep their identity, and pairs stay within a table") func fixedKeys() {
         let (fixed, archived) = (putItem("total"), putItem("z").table("archive"))
-        let test = Baseline(fixed, archived, putItem("y"), second: [fixed])
+        let test = TestBaseline(fixed, archived, putItem("y"), second: [fixed])
         check(
             self.counterparts(test, putItem("a"), fixed, putItem("b").table("archive")),
             is: [2, 0, 1]
@@ -32,7 +32,7 @@ import Testing
 
     @Test("writes to one item correspond by call site and count, without retries") func writes() {
         let (one, other) = (putItem("cart"), putItem("cart").line(2))
-        let test = Baseline(one, one, other)
+        let test = TestBaseline(one, one, other)
         check(self.counterparts(test, other, one, one, one), is: [2, 0, 1, nil])
         check(self.counterparts(test, one.lost, one.retry, one), is: [0, 0, 1])
     }
@@ -42,9 +42,9 @@ import Testing
             putItem(key, ["n": 1, "day": "2026-01-02", "card": ["kind": "visa", "token": token]])
         }
         func stablePaths(second: [Step]) -> [String] {
-            let baseline = Baseline(order("a", "x"), second: second)
+            let baseline = TestBaseline(order("a", "x"), second: second)
             let write = baseline.versions.values.joined().first!
-            return write.after.keys.sorted().filter { baseline.isStable($0, after: write) }
+            return write.after.keys.sorted().filter { baseline.isAttributeStable($0, after: write) }
         }
         check(stablePaths(second: [order("b", "y")]), is: ["card.kind", "n"])
         check(stablePaths(second: []), is: [])
@@ -61,8 +61,8 @@ import Testing
             "appVersion": "beta", "code": "1234-567890", "phone": 5_551_234_567, "revenue": 1,
             "total": 176_732_304, "year": 2026,
         ]
-        let all = item(ignored.adding(compared))
-        check(all.paths(differingFrom: [:]), is: compared.members?.map(\.name))
-        check(JSONValue.null.paths(differingFrom: all), is: compared.members?.map(\.name))
+        let all = item(ignored.addingMembers(compared))
+        check(all.attributePaths(differingFrom: [:]), is: compared.members?.map(\.name))
+        check(JSONValue.null.attributePaths(differingFrom: all), is: compared.members?.map(\.name))
     }
 }

@@ -9,11 +9,11 @@ import Testing
     private let read = getItem("cart")
 
     /// Judges a run of a test that normally writes an item and reads it.
-    private func verdict(_ run: Run, planned: [Injection] = []) -> Verdict? {
+    private func verdict(_ run: Run, planned: [Injection] = []) -> TrialVerdict? {
         // The order of a trial's injections must not matter, so the latest comes first.
-        let hits = run.hits.sorted { run.index(of: $0.target)! > run.index(of: $1.target)! }
-        return Judge(baseline: Baseline(self.write, self.read), run: run)
-            .verdict(on: Trial(injections: hits + planned))
+        let hits = run.appliedInjections.sorted { run.requestIndex(of: $0.target)! > run.requestIndex(of: $1.target)! }
+        return TrialClassifier(baseline: TestBaseline(self.write, self.read), run: run)
+            .classifyTrial(Trial(injections: hits + planned))
     }
 
     private func kind(_ steps: Step..., ends outcome: Run.Outcome) -> FindingClass? {
@@ -28,7 +28,7 @@ import Testing
         check(self.kind(self.write.lost, self.write.retry, ends: .passed), is: nil)
         check(self.kind(self.write.throttled, ends: .skipped), is: nil)
         let run = Run([self.write], .assertionFailed)
-        let missed = Injection(effect: .throttle, target: run.exchanges[0].id)
+        let missed = Injection(effect: .throttle, target: run.requests[0].id)
         check(self.verdict(run, planned: [missed])?.kind, is: nil)
     }
 

@@ -12,8 +12,8 @@ import Testing
         -> [Injection]
     {
         let effects = names.split(separator: " ").map { Effect(rawValue: String($0))! }
-        return Planner(effects: effects, isExplicit: named).candidates(
-            in: run,
+        return FaultTrialPlanner(effects: effects, hasExplicitEffects: named).planTrials(
+            for: run,
             of: nil,
             level: level
         )
@@ -23,7 +23,7 @@ import Testing
     /// The positions of the requests that get a trial with an effect.
     private func targets(of name: String, _ steps: [Step]) -> [Int] {
         let run = Run(steps)
-        return self.injections(name, run).compactMap { run.index(of: $0.target) }.sorted()
+        return self.injections(name, run).compactMap { run.requestIndex(of: $0.target) }.sorted()
     }
 
     private static func indexQuery(_ state: JSONValue) -> Step {
@@ -95,8 +95,8 @@ import Testing
     }
 
     @Test("a failover holds back the latest write to the request's item") func heldWrite() {
-        let test = Baseline(putItem("cart"), Self.write, putItem("other"), getItem("cart"))
-        let ids = test.first.exchanges.map(\.id)
+        let test = TestBaseline(putItem("cart"), Self.write, putItem("other"), getItem("cart"))
+        let ids = test.first.requests.map(\.id)
         let injections = self.injections("failover stale-read", test.first)
         let expected: Set = [
             Injection(effect: .failover, target: ids[1], heldFrom: ids[0]),

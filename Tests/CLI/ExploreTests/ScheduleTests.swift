@@ -7,23 +7,23 @@ import Testing
     private let write = putItem("cart")
 
     /// Schedules tests that are named by their positions; later ones are cheaper.
-    private func schedule(_ effects: [Effect], _ tests: [Step]...) -> Schedule {
-        var schedule = Schedule()
+    private func schedule(_ effects: [Effect], _ tests: [Step]...) -> TrialScheduler {
+        var schedule = TrialScheduler()
         for (index, steps) in tests.enumerated() {
-            let candidates = Planner(effects: effects, isExplicit: false)
-                .candidates(in: Run(steps), of: "\(index)", level: 0)
-            schedule.add(candidates, of: "\(index)", cost: UInt64(100 - index))
+            let candidates = FaultTrialPlanner(effects: effects, hasExplicitEffects: false)
+                .planTrials(for: Run(steps), of: "\(index)", level: 0)
+            schedule.addCandidates(candidates, of: "\(index)", cost: UInt64(100 - index))
         }
         return schedule
     }
 
     /// Gives every trial this result, and returns their tests and effects.
-    private func drain(_ schedule: inout Schedule, _ result: Schedule.Result = .covered) -> [String]
+    private func drain(_ schedule: inout TrialScheduler, _ result: TrialScheduler.Result = .covered) -> [String]
     {
         var trials: [String] = []
-        while let next = schedule.nextRequired(after: nil) ?? schedule.nextRepeat(after: nil) {
+        while let next = schedule.nextRequiredTrial(after: nil) ?? schedule.nextRepeatTrial(after: nil) {
             trials.append("\(next.trial.test ?? "") \(next.goal.effect.name)")
-            schedule.finish(next, result)
+            schedule.recordResult(of: next, result)
         }
         return trials
     }
@@ -32,14 +32,14 @@ import Testing
     func order() {
         var schedule = self.schedule([.lostResponse, .throttle], [self.write], [self.write])
         check(Coverage(schedule, reasonToStop: "late").gaps.map(\.reason), is: ["late"])
-        check(schedule.nextRequired(after: nil, costMax: 98)?.goal, is: nil)
+        check(schedule.nextRequiredTrial(after: nil, costMax: 98)?.goal, is: nil)
         check(self.drain(&schedule), is: ["1 lost-response", "1 throttle", "0 lost-response"])
         check(Coverage(schedule, reasonToStop: "").isComplete, is: true)
         check(schedule.finishedTests, is: ["1", "0"])
     }
 
     @Test("a missed fault leaves a gap, and an impossible one is no coverage") func misses() {
-        for (result, gaps) in [(Schedule.Result.missed(reason: "x"), ["x"]), (.impossible, [])] {
+        for (result, gaps) in [(TrialScheduler.Result.missed(reason: "x"), ["x"]), (.impossible, [])] {
             var schedule = self.schedule([.throttle], [self.write], [self.write])
             check(self.drain(&schedule, result).count, is: 2)
             let coverage = Coverage(schedule, reasonToStop: "")
@@ -50,7 +50,7 @@ import Testing
 
     @Test("a failing test leaves a gap only where no other test reaches") func failingTest() {
         var schedule = self.schedule([.throttle], [self.write], [self.write, self.write.line(2)])
-        schedule.remove("1", reason: "red")
+        schedule.removeTest("1", reason: "red")
         check(self.drain(&schedule), is: ["0 throttle"])
         check(Coverage(schedule, reasonToStop: "").gaps.map(\.site), is: ["shop.py:2 PutItem"])
     }
@@ -63,14 +63,14 @@ import Testing
     }
 
     @Test("a pair has single-region faults on two requests of one test") func pairs() {
-        let planner = Planner(
+        let planner = FaultTrialPlanner(
             effects: [.lostResponse, .staleRead, .throttle, .delay, .failover],
-            isExplicit: false
+            hasExplicitEffects: false
         )
         let trials =
-            (planner.candidates(in: Run([self.write, getItem("cart")]), of: "a", level: 0)
-            + planner.candidates(in: Run([deleteItem("cart")]), of: "b", level: 0)).map(\.trial)
-        let pairs = Schedule.pairs(of: trials, perTest: 100, seed: 1).map {
+            (planner.planTrials(for: Run([self.write, getItem("cart")]), of: "a", level: 0)
+            + planner.planTrials(for: Run([deleteItem("cart")]), of: "b", level: 0)).map(\.trial)
+        let pairs = TrialScheduler.makeFaultPairs(from: trials, perTest: 100, seed: 1).map {
             $0.injections.map(\.effect.name).sorted().joined(separator: " ")
         }
         let expected = [

@@ -9,7 +9,7 @@ import Testing
 /// Items have the key `pk`, and are written in plain JSON.
 struct Step {
     var operation: String
-    var parts: [RequestSummary.Part]
+    var parts: [RequestSummary.ItemOperation]
     /// The attributes that a write leaves in each of its items, besides the key.
     var result: JSONValue = [:]
     var site: CallSite? = CallSite(file: "shop.py", line: 1, function: "f", level: 0, statement: 1)
@@ -109,7 +109,7 @@ extension Run {
                     continue
                 }
                 let before = (step.isInStandby ? standby : home)[target.id] ?? .null
-                let after = part.kind == .delete ? .null : target.key.adding(item(step.result))
+                let after = part.kind == .delete ? .null : target.key.addingMembers(item(step.result))
                 exchange.changes.append(
                     .init(
                         item: target,
@@ -124,15 +124,15 @@ extension Run {
                 if step.isHeld { self.converged[target.id] = after }
             }
             if let effect = step.effect {
-                self.hits.insert(Injection(effect: effect, target: exchange.id))
+                self.appliedInjections.insert(Injection(effect: effect, target: exchange.id))
             }
-            self.exchanges.append(exchange)
+            self.requests.append(exchange)
         }
     }
 
-    private func exchange(for step: Step) -> Exchange {
+    private func exchange(for step: Step) -> InterceptedRequest {
         let shape = step.parts.first.map { "\($0.table) \($0.index ?? "") \($0.condition ?? "")" }
-        var exchange = Exchange(
+        var exchange = InterceptedRequest(
             id: RequestID(operation: step.operation, shape: shape ?? "", occurrence: 0),
             request: RequestSummary(operation: step.operation, parts: step.parts),
             digest: 0
@@ -146,12 +146,12 @@ extension Run {
             return part.kind == .query || part.kind == .scan
                 ? nil : .init(id: id, key: part.attributes)
         }
-        exchange.scannedCount = self.exchanges.flatMap(\.changes).count(where: exchange.concerns)
-        let first = self.exchanges.lastIndex { $0.effect != nil && $0.error != nil }
+        exchange.scannedCount = self.requests.flatMap(\.changes).count(where: exchange.touchesItem)
+        let first = self.requests.lastIndex { $0.effect != nil && $0.error != nil }
         if step.isRetry, let first {
-            (exchange.id, exchange.firstAttempt) = (self.exchanges[first].id, first)
+            (exchange.id, exchange.firstAttempt) = (self.requests[first].id, first)
         } else {
-            exchange.id.occurrence = self.exchanges.count {
+            exchange.id.occurrence = self.requests.count {
                 $0.kind == exchange.kind && $0.firstAttempt == nil
             }
         }
@@ -159,7 +159,7 @@ extension Run {
     }
 }
 
-extension Baseline {
+extension TestBaseline {
     /// The baseline of a test that sends these requests; `second` is for a test whose runs differ.
     init(_ steps: Step..., second: [Step]? = nil) { self.init(Run(steps), Run(second ?? steps)) }
 }

@@ -12,17 +12,17 @@ private func read(
     as name: String = "template.yaml",
     regions: [String]? = nil,
     _ parameters: [String: String] = [:]
-) throws -> TableFile {
+) throws -> TableDefinitionFile {
     let home = NSTemporaryDirectory() + "atoll-tables-\(UUID().uuidString)"
     let folder = home + "/shop"
     defer { try? FileManager.default.removeItem(atPath: home) }
     try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
     let path = "\(folder)/\(name)"
     try text.write(toFile: path, atomically: true, encoding: .utf8)
-    var settings = TableFile.Settings(regions: cluster)
+    var settings = TableDefinitionFile.Settings(regions: cluster)
     settings.chosen = regions
     settings.parameters = parameters
-    return try TableFile.read(path, settings)
+    return try TableDefinitionFile.read(path, settings)
 }
 
 /// What is wrong with a text, without the folder.
@@ -37,7 +37,7 @@ private func faults(in text: String, _ parameters: [String: String] = [:]) -> St
     }
 }
 
-private func read(_ text: String, _ parameters: [String: String]) throws -> TableFile {
+private func read(_ text: String, _ parameters: [String: String]) throws -> TableDefinitionFile {
     try read(text, as: "template.yaml", regions: nil, parameters)
 }
 

@@ -24,17 +24,17 @@ final class TemplateFolder {
         return file
     }
 
-    func read(paths: [String], _ parameters: [String: String] = [:]) throws -> TableFile {
-        var settings = TableFile.Settings(regions: ["us-east-1", "eu-west-1", "ap-south-1"])
+    func read(paths: [String], _ parameters: [String: String] = [:]) throws -> TableDefinitionFile {
+        var settings = TableDefinitionFile.Settings(regions: ["us-east-1", "eu-west-1", "ap-south-1"])
         (settings.parameters, settings.hasOptions) = (parameters, true)
-        return try withExtendedLifetime(self) { try TableFile.read(paths, settings) }
+        return try withExtendedLifetime(self) { try TableDefinitionFile.read(paths, settings) }
     }
 
     func read(
         _ text: String,
         as name: String = "template.yaml",
         _ parameters: [String: String] = [:]
-    ) throws -> TableFile {
+    ) throws -> TableDefinitionFile {
         try self.read(paths: [try self.write(text, as: name)], parameters)
     }
 

@@ -103,7 +103,7 @@ import UserText
         let tagged = table.settings.filter { $0.operation == "TagResource" }
         #expect(table.request["Tags"] == nil && tagged.map(\.region) == ["ap-south-1"])
         #expect(tagged.first?.body["Tags"] == [["Key": "Ref", "Value": "x"]])
-        let index = table.request.list("GlobalSecondaryIndexes").first
+        let index = table.request.arrayMember("GlobalSecondaryIndexes").first
         #expect(index?["KeySchema"] == [["AttributeName": "n", "KeyType": "HASH"]])
         let backups = table.settings.filter { $0.operation == "UpdateContinuousBackups" }
         #expect(backups.map(\.region) == ["ap-south-1"])
@@ -124,8 +124,8 @@ import UserText
             """
         let file = try TemplateFolder().read(text)
         let request = file.tables[0].request
-        #expect(request.list("AttributeDefinitions").map { $0["AttributeType"] } == ["S", "N"])
-        #expect(request.list("GlobalSecondaryIndexes").first?.list("KeySchema").count == 2)
+        #expect(request.arrayMember("AttributeDefinitions").map { $0["AttributeType"] } == ["S", "N"])
+        #expect(request.arrayMember("GlobalSecondaryIndexes").first?.arrayMember("KeySchema").count == 2)
         #expect(file.notes.first?.contains("sample items") == true)
     }
 
@@ -142,7 +142,7 @@ import UserText
             """
         func request(_ text: String) throws(InputError) -> JSONValue? {
             let file = try TextFile(name: "f", utf8: Array(text.utf8))
-            return try ExperimentTemplateReader.request(in: file, home: "eu-west-1")
+            return try ExperimentTemplateReader.readTemplate(in: file, home: "eu-west-1")
         }
         let arn: JSONValue = "arn:aws:dynamodb:eu-west-1:000000000000:table/birds"
         let json = try request(template("TableName: birds", head: head))

@@ -47,27 +47,27 @@ private struct SmallTerminal {
         var painter = FrameDiffRenderer(isColored: true)
         var random = Numbers()
         for _ in 0..<500 {
-            var frame = Frame(Self.size, .unicode)
+            var frame = ScreenBuffer(Self.size, .unicode)
             for _ in 0..<random.next(6) {
                 let text = ["ab", "漢字", "x", "12,345", "a long line of words"][random.next(5)]
                 let look: ScreenStyle = random.next(2) == 0 ? .plain : .bad
-                frame.put(text, look, row: random.next(4), at: random.next(30))
+                frame.draw(text, look, row: random.next(4), at: random.next(30))
             }
-            terminal.show(painter.paint(frame))
+            terminal.show(painter.renderChanges(frame))
             let isShown = terminal.cells == frame.rows.map { $0.map(\.character) }
             try #require(isShown, "\(frame.text)")
-            let again = painter.paint(frame)
+            let again = painter.renderChanges(frame)
             #expect(again.isEmpty)
         }
     }
 
     @Test("a frame holds nothing that a terminal would obey, and no more than fits")
     func foreignText() {
-        var frame = Frame(ScreenSize(columns: 12, rows: 1), .unicode)
-        frame.put("\u{1B}[31ma\u{7}\tb\nc漢字漢字", row: 0, at: 0)
+        var frame = ScreenBuffer(ScreenSize(columns: 12, rows: 1), .unicode)
+        frame.draw("\u{1B}[31ma\u{7}\tb\nc漢字漢字", row: 0, at: 0)
         #expect(frame.text == "[31ma b c漢…\n")
-        var plain = Frame(ScreenSize(columns: 12, rows: 1), .ascii)
-        plain.put("≥3 → é", row: 0, at: 0)
+        var plain = ScreenBuffer(ScreenSize(columns: 12, rows: 1), .ascii)
+        plain.draw("≥3 → é", row: 0, at: 0)
         #expect(plain.text == ">=3 -> ?\n")
     }
 
@@ -75,15 +75,15 @@ private struct SmallTerminal {
         let text = "HTTP/1.1 200 OK\r\nA: b\r\n\r\nevent: film\ndata: {}\n\nevent: x\ndata: 1\n\n"
         let bytes = Array(text.utf8)
         let expected = [("film", "{}"), ("x", "1")].map {
-            ServerSentEvents.Event(name: $0.0, data: Array($0.1.utf8))
+            ServerSentEventParser.Event(name: $0.0, data: Array($0.1.utf8))
         }
         for cut in bytes.indices {
-            var stream = ServerSentEvents()
-            let events = stream.read(bytes[..<cut]) + stream.read(bytes[cut...])
+            var stream = ServerSentEventParser()
+            let events = stream.parseEvents(from: bytes[..<cut]) + stream.parseEvents(from: bytes[cut...])
             #expect(events == expected)
         }
-        var refused = ServerSentEvents()
-        _ = refused.read("HTTP/1.1 404 Not Found\r\n".utf8)
+        var refused = ServerSentEventParser()
+        _ = refused.parseEvents(from: "HTTP/1.1 404 Not Found\r\n".utf8)
         #expect(refused.isRejected)
     }
 }

@@ -39,7 +39,7 @@ import TopUI
     }
 
     private static var once: TopScreen {
-        var screen = TopScreen.snapshot(SampleFilm.cut.film, columns: 100, charset: .unicode)
+        var screen = TopScreen.makeStaticScreen(SampleFilm.cut.film, columns: 100, charset: .unicode)
         screen.timeZone = 0
         return screen
     }
@@ -110,7 +110,7 @@ import TopUI
             var screen = Self.screen(sample)
             for size in [(1, 1), (80, 5), (81, 24), (100, 25), (149, 30), (150, 24), (300, 90)] {
                 screen.size = ScreenSize(columns: size.0, rows: size.1)
-                for selection in [Selection.region(0), .node(2), .link(0), .fault("f1")] {
+                for selection in [ScreenSelection.region(0), .node(2), .link(0), .fault("f1")] {
                     screen.selection = selection
                     #expect(screen.frame.rows.count == size.1)
                 }

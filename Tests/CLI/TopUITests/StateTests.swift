@@ -17,10 +17,10 @@ private final class Hands {
     var screen: TopScreen { self.state.screen }
 
     func press(_ keys: String) -> [TopState.Effect] {
-        Key.parse(Array(keys.utf8)).compactMap { self.state.handleKey($0) }
+        KeyPress.parse(Array(keys.utf8)).compactMap { self.state.handleKey($0) }
     }
 
-    func receive(_ name: String, _ json: JSONValue) -> Bool { self.state.handleEvent(name, json) }
+    func receive(_ name: String, _ json: JSONValue) -> Bool { self.state.handleTimelineEvent(name, data: json) }
 }
 
 @Suite("Keys") struct StateTests {
@@ -70,10 +70,10 @@ private final class Hands {
 
     @Test("are waited for until they are whole") func pieces() {
         for cut in ["\u{1B}", "a\u{1B}[", "\u{1B}O", "\u{1B}[1;2"] {
-            #expect(Key.endsMidSequence(Array(cut.utf8)), "\(cut.debugDescription)")
+            #expect(KeyPress.endsInPartialEscape(Array(cut.utf8)), "\(cut.debugDescription)")
         }
         for whole in ["H", "\u{1B}OH", "\u{1B}[1;2A", "\u{1B}[Ak", "\u{1B}x"] {
-            #expect(!Key.endsMidSequence(Array(whole.utf8)), "\(whole.debugDescription)")
+            #expect(!KeyPress.endsInPartialEscape(Array(whole.utf8)), "\(whole.debugDescription)")
         }
     }
 
@@ -114,8 +114,8 @@ private final class Hands {
     @Test("a deed has a ✓ only where a probe saw a difference") func unproved() {
         let proofs = [[], [Self.proof(ok: false)], [Self.proof(ok: true, unproved: "no response")]]
         for proof in proofs {
-            var action = TopAction(text: "cut", requestedAt: 0)
-            action.complete(status: 200, body: JSONValue(encoding: Self.fault(proof)))
+            var action = HotkeyAction(text: "cut", requestedAt: 0)
+            action.handleResponse(status: 200, body: JSONValue(encoding: Self.fault(proof)))
             if case .unverified(let text) = action.state, text.hasPrefix("f1, ") { continue }
             Issue.record("\(action.state)")
         }

@@ -16,12 +16,12 @@ struct ByteOrderTests {
             if samples.below(4) == 0, !right.isEmpty { right.removeLast() }
             let expected: ScalarOrder =
                 left == right ? .equal : left.lexicographicallyPrecedes(right) ? .less : .greater
-            #expect(ByteOrder.compare(left, right) == expected, "seed \(seed) round \(round)")
+            #expect(ByteComparison.compare(left, right) == expected, "seed \(seed) round \(round)")
         }
     }
 
     private static func contains(_ whole: [UInt8], _ part: [UInt8]) -> Bool {
-        whole.withUnsafeBytes { whole in part.withUnsafeBytes { ByteOrder.contains(whole, $0) } }
+        whole.withUnsafeBytes { whole in part.withUnsafeBytes { ByteComparison.contains(whole, subsequence: $0) } }
     }
 
     /// Texts that repeat a few bytes, with a slip here and there: a part nearly occurs so often
@@ -57,9 +57,9 @@ struct ByteOrderTests {
 
     @Test("the successor of a prefix follows everything that has the prefix")
     func successor() {
-        #expect(ByteOrder.successor(ofPrefix: [1, 2]) == [1, 3])
-        #expect(ByteOrder.successor(ofPrefix: [1, 0xFF, 0xFF]) == [2])
-        #expect(ByteOrder.successor(ofPrefix: [0xFF, 0xFF]) == nil)
-        #expect(ByteOrder.successor(ofPrefix: []) == nil)
+        #expect(ByteComparison.successor(ofPrefix: [1, 2]) == [1, 3])
+        #expect(ByteComparison.successor(ofPrefix: [1, 0xFF, 0xFF]) == [2])
+        #expect(ByteComparison.successor(ofPrefix: [0xFF, 0xFF]) == nil)
+        #expect(ByteComparison.successor(ofPrefix: []) == nil)
     }
 }

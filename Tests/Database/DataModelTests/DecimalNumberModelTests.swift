@@ -111,7 +111,7 @@ struct DecimalNumberModelTests {
             let order: ScalarOrder =
                 previous < number ? .less : previous == number ? .equal : .greater
             #expect(order == expected, "seed \(seed) round \(round): \(previous) \(number)")
-            #expect(ByteOrder.compare(previous.packed, number.packed) == expected)
+            #expect(ByteComparison.compare(previous.packed, number.packed) == expected)
             #expect((previous.hashValue == number.hashValue) || previous != number)
             previous = number
         }

@@ -72,7 +72,7 @@ struct DecimalNumberTests {
         for (low, high) in zip(ascending, ascending.dropFirst()) {
             #expect(low < high)
             #expect(!(high < low))
-            #expect(ByteOrder.compare(low.packed, high.packed) == .less, "\(low) \(high)")
+            #expect(ByteComparison.compare(low.packed, high.packed) == .less, "\(low) \(high)")
         }
     }
 

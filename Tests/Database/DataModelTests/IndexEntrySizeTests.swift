@@ -37,14 +37,14 @@ struct IndexEntrySizeTests {
             let old = self.item(&samples, other: value)
             let new = samples.below(10) == 0 ? old : self.item(&samples, other: value)
             let key = try ItemKey(Self.table, from: old)
-            let places = [old, new].map { index.globalKey(of: $0, at: key) }
-            let images = [old, new].map { index.image(of: $0, Self.table) }
+            let places = [old, new].map { index.globalEntryKey(of: $0, at: key) }
+            let images = [old, new].map { index.projectItem($0, tableSchema: Self.table) }
             #expect(index.hasEntry(for: old) == (places[0] != nil))
-            #expect(index.imageSize(of: old, Self.table) == images[0].size)
+            #expect(index.projectedSize(of: old, tableSchema: Self.table) == images[0].size)
             guard !places.contains(nil) else { continue }
             #expect(index.hasSameKey(old, new) == (places[0] == places[1]))
             guard places[0] == places[1] else { continue }
-            #expect(index.hasSameImage(old, new) == (images[0] == images[1]))
+            #expect(index.hasSameProjection(old, new) == (images[0] == images[1]))
             alike.insert(images[0] == images[1])
         }
         #expect(alike == (projection == .keysOnly ? [true] : [true, false]))

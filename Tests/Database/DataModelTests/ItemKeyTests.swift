@@ -42,8 +42,8 @@ struct ItemKeyTests {
                 map[attribute.name] = Self.value(attribute.type, &samples)
             }
             let key = try ItemKey(schema, keyAttributes: map)
-            #expect(key.attributes(schema) == map, "seed \(seed) round \(round)")
-            #expect(key.keyItem(schema) == Item(map))
+            #expect(key.decodeAttributes(schema: schema) == map, "seed \(seed) round \(round)")
+            #expect(key.keyOnlyItem(schema: schema) == Item(map))
             #expect(try ItemKey(validating: key.bytes, schema) == key)
             map[utf8("other")] = 1
             #expect(try ItemKey(schema, from: Item(map)) == key)
@@ -72,7 +72,7 @@ struct ItemKeyTests {
             let (a, b) = (Self.value(type, &samples), Self.value(type, &samples))
             let left = try ItemKey(schema, keyAttributes: ["pk": "p", "sk": a])
             let right = try ItemKey(schema, keyAttributes: ["pk": "p", "sk": b])
-            let expected = try #require(a.order(against: b))
+            let expected = try #require(a.compare(to: b))
             #expect((left < right) == (expected == .less), "seed 3 round \(round)")
             #expect((left == right) == (expected == .equal))
             #expect((left.hashValue == right.hashValue) || left != right)
@@ -124,7 +124,7 @@ struct ItemKeyTests {
             (utf8("pk"), .string([UInt8](repeating: 0x61, count: 2048))),
             (utf8("sk"), .string([UInt8](repeating: 0x61, count: 1024))),
         ])
-        #expect(try ItemKey(text, keyAttributes: longest).attributes(text) == longest)
+        #expect(try ItemKey(text, keyAttributes: longest).decodeAttributes(schema: text) == longest)
     }
 
     @Test("damaged keys are refused")
@@ -141,7 +141,7 @@ struct ItemKeyTests {
             var bytes = samples.below(2) == 0 ? key.bytes : samples.bytes(max: 20)
             if !bytes.isEmpty { bytes[samples.below(bytes.count)] = UInt8(samples.below(256)) }
             guard let key = try? ItemKey(validating: bytes, schema) else { continue }
-            #expect(try ItemKey(schema, keyAttributes: key.attributes(schema)) == key)
+            #expect(try ItemKey(schema, keyAttributes: key.decodeAttributes(schema: schema)) == key)
         }
         #expect(throws: DecodingError.self) { try ItemKey(validating: key.bytes, Self.simple) }
     }
@@ -163,8 +163,8 @@ struct ItemKeyTests {
             )
             let high = b ?? a
             let key = try ItemKey(schema, keyAttributes: ["pk": "p", "sk": sort])
-            let toA = try #require(sort.order(against: a))
-            let toHigh = try #require(sort.order(against: high))
+            let toA = try #require(sort.compare(to: a))
+            let toHigh = try #require(sort.compare(to: high))
             var conditions: [(SortKeyBounds, Bool)] = [
                 (.all, true), (.equal(a), toA == .equal), (.less(a), toA == .less),
                 (.lessOrEqual(a), toA != .greater), (.greater(a), toA == .greater),
@@ -180,8 +180,8 @@ struct ItemKeyTests {
             for (condition, expected) in conditions {
                 let bounds = try KeyBounds(schema, partition: "p", sort: condition)
                 let isInside =
-                    !ByteOrder.isLess(key.bytes, bounds.from)
-                    && ByteOrder.isLess(key.bytes, bounds.to)
+                    !ByteComparison.isLess(key.bytes, bounds.from)
+                    && ByteComparison.isLess(key.bytes, bounds.to)
                 #expect(isInside == expected, "seed 6 round \(round): \(condition)")
                 #expect(!isInside || !bounds.isEmpty)
                 if isInside { hits += 1 }
@@ -189,7 +189,7 @@ struct ItemKeyTests {
             let other = try ItemKey(schema, keyAttributes: ["pk": "q", "sk": sort])
             let all = try KeyBounds(schema, partition: "p", sort: .all)
             #expect(
-                ByteOrder.isLess(other.bytes, all.from) || !ByteOrder.isLess(other.bytes, all.to)
+                ByteComparison.isLess(other.bytes, all.from) || !ByteComparison.isLess(other.bytes, all.to)
             )
         }
         #expect(hits > 4_000)
@@ -209,6 +209,6 @@ struct ItemKeyTests {
             schema,
             keyAttributes: ["pk": "p", "sk": .binary([0xFF, 0xFF, 0xFF])]
         )
-        #expect(ByteOrder.isLess(key.bytes, ones.to))
+        #expect(ByteComparison.isLess(key.bytes, ones.to))
     }
 }

@@ -33,11 +33,11 @@ struct ItemTests {
             let name = utf8("n\(samples.below(300))")
             if samples.below(3) == 0 {
                 map[name] = nil
-                item.remove(name)
+                item.removeAttribute(name)
             } else {
                 let value = samples.value(depth: 1)
                 map[name] = value
-                item.set(name, value)
+                item.setAttribute(name, to: value)
             }
             if round % 16 == 0 { #expect(item == Item(map), "seed \(seed) round \(round)") }
         }
@@ -94,8 +94,8 @@ struct ItemTests {
             (.null, .null, nil), ([1], [2], nil), ("a", .binary([0x61]), nil),
         ]
         for (left, right, expected) in pairs {
-            #expect(left.order(against: right) == expected, "\(left) \(right)")
-            #expect(PackedValue(left).order(against: PackedValue(right)) == expected)
+            #expect(left.compare(to: right) == expected, "\(left) \(right)")
+            #expect(PackedValue(left).compare(to: PackedValue(right)) == expected)
         }
     }
 

@@ -12,13 +12,13 @@ import Testing
     )
 
     @Test func ofTables() throws {
-        let notation = KeyNotation(self.schema)
-        let bytes = try #require(notation.bytes(of: "a%7Cb%25|-1.5"))
-        #expect(try ItemKey(validating: bytes, self.schema).text(self.schema) == "a%7Cb%25|-1.5")
-        #expect(notation.text(of: bytes) == "a%7Cb%25|-1.5")
-        #expect(notation.bytes(of: "a%7Cb%25") == Array(bytes[..<8]))
+        let notation = KeyTextCodec(self.schema)
+        let bytes = try #require(notation.parseKey("a%7Cb%25|-1.5"))
+        #expect(try ItemKey(validating: bytes, self.schema).formatted(schema: self.schema) == "a%7Cb%25|-1.5")
+        #expect(notation.formatKey(bytes) == "a%7Cb%25|-1.5")
+        #expect(notation.parseKey("a%7Cb%25") == Array(bytes[..<8]))
         #expect(notation.form == "p or p|s")
-        for wrong in ["", "a|b", "a|1|2"] { #expect(notation.bytes(of: wrong) == nil) }
+        for wrong in ["", "a|b", "a|1|2"] { #expect(notation.parseKey(wrong) == nil) }
     }
 
     @Test func ofIndexes() throws {
@@ -27,13 +27,13 @@ import Testing
             sort: [Self.attribute("c", .number), Self.attribute("d", .string)]
         )
         let index = IndexDefinition(name: "i", keys: keys, projection: .all)
-        let notation = KeyNotation(self.schema, index: index)
+        let notation = KeyTextCodec(self.schema, index: index)
         for text in ["00ff|x|7", "00ff|x|7|y"] {
-            let bytes = try #require(notation.bytes(of: text))
-            #expect(notation.text(of: bytes) == text)
+            let bytes = try #require(notation.parseKey(text))
+            #expect(notation.formatKey(bytes) == text)
             // Whatever is cut off, nothing traps.
-            for count in bytes.indices { _ = notation.text(of: Array(bytes[..<count])) }
+            for count in bytes.indices { _ = notation.formatKey(Array(bytes[..<count])) }
         }
-        #expect(notation.bytes(of: "00ff") == nil)
+        #expect(notation.parseKey("00ff") == nil)
     }
 }

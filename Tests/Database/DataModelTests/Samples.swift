@@ -14,7 +14,7 @@ struct Samples {
 
     init(seed: UInt64) { self.random = SplitMix64(seed: seed) }
 
-    mutating func below(_ bound: Int) -> Int { Int(self.random.below(UInt64(bound))) }
+    mutating func below(_ bound: Int) -> Int { Int(self.random.next(below: UInt64(bound))) }
 
     mutating func bytes(max: Int) -> [UInt8] {
         let count = self.below(max + 1)

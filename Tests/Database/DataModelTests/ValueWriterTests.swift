@@ -6,23 +6,23 @@ import Testing
 struct ValueWriterTests {
     @Test("the layout is the documented one")
     func layout() throws {
-        var writer = ValueWriter()
+        var writer = PackedValueWriter()
         writer.beginItem()
-        writer.name(utf8("a"))
-        writer.number(DecimalNumber(1))
-        writer.name(utf8("b"))
+        writer.writeName(utf8("a"))
+        writer.writeNumber(DecimalNumber(1))
+        writer.writeName(utf8("b"))
         try writer.beginMap()
-        writer.name(utf8("x"))
-        writer.null()
-        writer.name(utf8("y"))
+        writer.writeName(utf8("x"))
+        writer.writeNull()
+        writer.writeName(utf8("y"))
         try writer.beginList()
-        writer.bool(true)
-        writer.bool(false)
+        writer.writeBool(true)
+        writer.writeBool(false)
         writer.endList()
         try writer.endMap()
-        writer.name(utf8("c"))
+        writer.writeName(utf8("c"))
         writer.beginSet(.stringSet)
-        writer.member(utf8("p"))
+        writer.writeSetMember(utf8("p"))
         try writer.endSet()
         let item = try writer.endItem()
         #expect(
@@ -39,19 +39,19 @@ struct ValueWriterTests {
     func sorts(count: Int) throws {
         var samples = Samples(seed: UInt64(count))
         let names = (0..<count * 10).map { utf8("name\($0)") }.shuffled(using: &samples.random)
-        var writer = ValueWriter()
+        var writer = PackedValueWriter()
         writer.beginItem()
         for name in names {
-            writer.name(name)
+            writer.writeName(name)
             writer.beginSet(.numberSet)
             for member in (0..<count).shuffled(using: &samples.random) {
-                writer.member(DecimalNumber(member - 5))
+                writer.writeSetMember(DecimalNumber(member - 5))
             }
             try writer.endSet()
         }
         let item = try writer.endItem()
         #expect(try Item(validating: item.bytes).count == names.count)
-        #expect(item.entries.map(\.name) == names.sorted(by: ByteOrder.isLess))
+        #expect(item.entries.map(\.name) == names.sorted(by: ByteComparison.isLess))
         let members = (0..<count).map { DecimalNumber($0 - 5) }
         #expect(item[names[0]]?.unpacked() == .numberSet(members))
     }
@@ -59,11 +59,11 @@ struct ValueWriterTests {
     @Test("a name may not occur twice in a map or item")
     func duplicateNames() throws {
         for names in [["a", "a"], ["b", "a", "b"], ["a", "c", "b", "a"]] {
-            var writer = ValueWriter()
+            var writer = PackedValueWriter()
             writer.beginItem()
             for name in names {
-                writer.name(utf8(name))
-                writer.null()
+                writer.writeName(utf8(name))
+                writer.writeNull()
             }
             #expect(throws: ValueError.duplicateName(utf8(names[0]))) { try writer.endItem() }
         }
@@ -71,22 +71,22 @@ struct ValueWriterTests {
 
     @Test("a member may not occur twice in a set, in whatever spelling")
     func duplicateMembers() throws {
-        var writer = ValueWriter()
+        var writer = PackedValueWriter()
         writer.beginSet(.numberSet)
-        for spelling in ["1", "2", "1.0"] { writer.member(try number(spelling)) }
+        for spelling in ["1", "2", "1.0"] { writer.writeSetMember(try number(spelling)) }
         #expect(throws: ValueError.duplicateMember(DecimalNumber(1).packed)) {
             try writer.endSet()
         }
         writer.reset()
         writer.beginSet(.stringSet)
-        for member in ["e\u{301}", "\u{e9}"] { writer.member(utf8(member)) }
+        for member in ["e\u{301}", "\u{e9}"] { writer.writeSetMember(utf8(member)) }
         try writer.endSet()
         #expect(writer.finishValue().count == 2, "canonically equivalent, but not the same bytes")
     }
 
     @Test("a set is never empty, while strings, lists and maps may be")
     func empty() throws {
-        var writer = ValueWriter()
+        var writer = PackedValueWriter()
         writer.beginSet(.binarySet)
         #expect(throws: ValueError.emptySet(.binarySet)) { try writer.endSet() }
         let item = Item(["l": [], "m": [:], "s": "", "b": .binary([])])
@@ -95,19 +95,19 @@ struct ValueWriterTests {
 
     @Test("31 lists and maps nest, 32 do not")
     func nesting() throws {
-        var writer = ValueWriter()
+        var writer = PackedValueWriter()
         writer.beginItem()
-        writer.name(utf8("a"))
+        writer.writeName(utf8("a"))
         for level in 0..<31 {
             if level % 2 == 0 {
                 try writer.beginList()
             } else {
                 try writer.beginMap()
-                writer.name(utf8("n"))
+                writer.writeName(utf8("n"))
             }
         }
         writer.beginSet(.stringSet)
-        writer.member(utf8("x"))
+        writer.writeSetMember(utf8("x"))
         try writer.endSet()
         for level in (0..<31).reversed() {
             if level % 2 == 0 { writer.endList() } else { try writer.endMap() }
@@ -145,7 +145,7 @@ struct ValueWriterTests {
 
     @Test("one writer writes many values")
     func reuse() throws {
-        var writer = ValueWriter()
+        var writer = PackedValueWriter()
         for index in 0..<3 {
             writer.append(.list([.number(DecimalNumber(index))]))
             #expect(writer.finishValue().unpacked() == .list([.number(DecimalNumber(index))]))

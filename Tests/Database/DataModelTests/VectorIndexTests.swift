@@ -25,7 +25,7 @@ struct VectorIndexTests {
         var texts = ["0", "16777217", "16777219", "1e-130", "1e-45", "-3.4028235E38", "0.1"]
         for _ in 0..<2_000 {
             texts.append(
-                Double(bitPattern: (870 + random.below(280)) << 52 | random.next() >> 12)
+                Double(bitPattern: (870 + random.next(below: 280)) << 52 | random.next() >> 12)
                     .description
             )
         }
@@ -46,31 +46,31 @@ struct VectorIndexTests {
 
     @Test("an entry holds the projected attributes and four bytes per dimension") func entry() {
         let item = Item(["k": "a", "h": "t", "f": 1, "x": "in", "y": "out", "v": [3, 16_777_217]])
-        let entry = self.index.image(of: item, self.table)
-        #expect(self.vector.floats(of: entry) == [3, 16_777_216])
-        #expect(entry.size == entry.removing(utf8("v")).size + 1 + 8)
+        let entry = self.index.projectItem(item, tableSchema: self.table)
+        #expect(self.vector.readVector(from: entry) == [3, 16_777_216])
+        #expect(entry.size == entry.removingAttribute(utf8("v")).size + 1 + 8)
         let expected = Item(["k": "a", "h": "t", "f": 1, "x": "in", "v": [3, 16_777_216]])
-        #expect(self.vector.unpacking(entry) == expected)
+        #expect(self.vector.decodingVector(in: entry) == expected)
     }
 
     @Test("only an item with a valid vector and HASH attribute has an entry") func sparse() throws {
         let valid = Item(["k": "a", "h": "t", "v": [1, 2]])
         let key = try ItemKey(self.table, from: valid)
-        let entryKey = try #require(self.index.globalKey(of: valid, at: key))
-        let standIn = valid.setting(utf8("v"), AttributeValue.null)
-        #expect(self.index.formerKey(of: standIn, at: key) == entryKey)
-        #expect(self.index.formerKey(of: valid.removing(utf8("v")), at: key) == nil)
-        for item in [valid.removing(utf8("v")), valid.removing(utf8("h"))] {
-            try self.index.check(item)
-            #expect(self.index.globalKey(of: item, at: key) == nil)
+        let entryKey = try #require(self.index.globalEntryKey(of: valid, at: key))
+        let standIn = valid.settingAttribute(utf8("v"), to: AttributeValue.null)
+        #expect(self.index.oldEntryKey(of: standIn, at: key) == entryKey)
+        #expect(self.index.oldEntryKey(of: valid.removingAttribute(utf8("v")), at: key) == nil)
+        for item in [valid.removingAttribute(utf8("v")), valid.removingAttribute(utf8("h"))] {
+            try self.index.validateKeys(of: item)
+            #expect(self.index.globalEntryKey(of: item, at: key) == nil)
         }
         let invalid: [(String, AttributeValue)] = [
             ("v", [1]), ("v", [1, "2"]), ("v", "text"), ("h", 1), ("h", ""), ("f", "1"),
         ]
         for (name, value) in invalid {
-            let item = valid.setting(utf8(name), value)
-            #expect(throws: IndexKeyError.self) { try self.index.check(item) }
-            #expect(self.index.globalKey(of: item, at: key) == nil)
+            let item = valid.settingAttribute(utf8(name), to: value)
+            #expect(throws: IndexKeyError.self) { try self.index.validateKeys(of: item) }
+            #expect(self.index.globalEntryKey(of: item, at: key) == nil)
         }
     }
 
@@ -78,7 +78,7 @@ struct VectorIndexTests {
         var writer = ByteWriter()
         self.index.encode(into: &writer)
         let golden = GoldenBytes("vector-index")
-        #expect(try golden.differences([writer.bytes], from: Formats.recordSections) == [])
+        #expect(try golden.differences([writer.bytes], from: FormatVersions.recordSections) == [])
         var reader = ByteReader(writer.bytes)
         #expect(try IndexDefinition(from: &reader) == self.index)
     }

@@ -9,7 +9,7 @@ import Testing
 private struct TreeMaker {
     var random: SplitMix64
 
-    mutating func below(_ bound: Int) -> Int { Int(self.random.below(UInt64(bound))) }
+    mutating func below(_ bound: Int) -> Int { Int(self.random.next(below: UInt64(bound))) }
 
     mutating func string() -> [UInt8] {
         let alphabet = [
@@ -23,7 +23,7 @@ private struct TreeMaker {
     }
 
     mutating func number() -> DecimalNumber {
-        let digits = String(self.random.below(1_000_000_000))
+        let digits = String(self.random.next(below: 1_000_000_000))
         let text = (self.below(2) == 0 ? "-" : "") + digits + "e" + String(self.below(80) - 40)
         guard let number = try? DecimalNumber(text: text) else { return .zero }
         return number

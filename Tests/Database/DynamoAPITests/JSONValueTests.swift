@@ -26,7 +26,7 @@ import Testing
         #expect(try self.parse(example.text) == example.outcome)
         let again = try JSONValue(parsing: example.outcome.serialized())
         #expect(again == example.outcome)
-        #expect(try self.parse(example.outcome.pretty()) == example.outcome)
+        #expect(try self.parse(example.outcome.prettyPrinted()) == example.outcome)
     }
 
     static let refused: [Example<JSONError.Reason>] = [
@@ -118,7 +118,7 @@ import Testing
     @Test("pretty text has a line for each member") func pretty() {
         let value: JSONValue = ["a": [1, [:]], "b": ["c": "x\"y"], "e": []]
         #expect(
-            value.pretty() == """
+            value.prettyPrinted() == """
                 {
                   "a": [
                     1,

@@ -17,7 +17,7 @@ import Testing
     func errors(status: Int, type: String, message: String, isPermanent: Bool) {
         let body = #"{"__type":"\#(type)","message":"\#(message)"}"#
         let text = "Kinesis returned HTTP \(status): \(body)"
-        let response = KinesisRecords.parseResponse(status: status, body: Array(body.utf8), for: [])
+        let response = KinesisPutRecordsCodec.parseResponse(status: status, body: Array(body.utf8), for: [])
         #expect(response == (isPermanent ? .rejected(text) : .failed(text)))
     }
 }

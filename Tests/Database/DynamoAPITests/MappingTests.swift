@@ -57,7 +57,7 @@ import Testing
 
     @Test("a filter sees every value that the function receives") func filters() throws {
         let event = FunctionEvent.changes([Self.change], Self.shard, nil).encoded(Self.source)
-        let record = try #require(try JSONValue(parsing: event).list("Records").first)
+        let record = try #require(try JSONValue(parsing: event).arrayMember("Records").first)
         let tree = Self.change.filterRecord(sourceARN: Self.source.arn)
         func matches(_ pattern: JSONValue) throws -> Bool {
             let text = String(decoding: pattern.serialized(), as: UTF8.self)

@@ -9,7 +9,7 @@ import Testing
     func targets() throws {
         for operation in OperationRegistry.all {
             let target = bytes(operation.target)
-            #expect(OperationRegistry.operation(target: target[...]) == operation)
+            #expect(OperationRegistry.findOperation(target: target[...]) == operation)
         }
         for (target, expected) in [
             ("", "names no operation"), ("DynamoDB_20120810.", "no operation DynamoDB_20120810."),

@@ -104,7 +104,7 @@ import Testing
             bytes("POST / HTTP/1.1\r\nHost: h\r\nExpect: 100-Continue\r\nContent-Length: 2\r\n\r\n")
         )
         #expect(try parser.next() == nil)
-        let told = [parser.takeContinue(), parser.takeContinue()]
+        let told = [parser.takePending100Continue(), parser.takePending100Continue()]
         #expect(told == [true, false])
         parser.append(bytes("ok"))
         let request = try #require(try parser.next())
@@ -116,7 +116,7 @@ import Testing
             )
         )
         #expect(try parser.next() == nil)
-        let isInvited = parser.takeContinue()
+        let isInvited = parser.takePending100Continue()
         #expect(!isInvited, "a body that came anyway needs no invitation")
     }
 
@@ -139,14 +139,14 @@ import Testing
         )
         let request = try #require(try parser.next())
         var relayed: [UInt8] = []
-        parser.appendRelayed(request, to: &relayed)
+        parser.appendProxiedRequest(request, to: &relayed)
         let expected =
             "POST /x?y HTTP/1.1\r\nHost: h\r\nx-amz-date: d\r\nX-Amz-Target: A.B\r\n"
             + "Content-Length: 3\r\n\r\nabc"
         #expect(text(relayed) == expected)
         #expect(RequestStream(relayed, .whole).requests.count == 1)
         var asking: [UInt8] = []
-        parser.appendRelayed(request, requestsVersions: true, to: &asking)
+        parser.appendProxiedRequest(request, requestsVersions: true, to: &asking)
         var node = RequestParser()
         node.append(asking)
         #expect(try node.next()?.requestsVersions == true)
@@ -164,7 +164,7 @@ import Testing
             parser.append(bytes(head + "\r\n"))
             let request = try #require(try parser.next())
             var relayed: [UInt8] = []
-            parser.appendRelayed(request, to: &relayed)
+            parser.appendProxiedRequest(request, to: &relayed)
             #expect(text(relayed) == expected + "Content-Length: 0\r\n\r\n")
             #expect(RequestStream(relayed, .whole).requests.count == 1)
         }
@@ -172,13 +172,13 @@ import Testing
 
     @Test("what the builder makes is read back") func builds() throws {
         let operation = "DynamoDB_20120810.ListTables"
-        let request = HTTPRequestBuilder.amazonJSON(operation, host: "127.0.0.1:1")
+        let request = HTTPRequestBuilder.awsJSONRequest(operation, host: "127.0.0.1:1")
         let read = try #require(
-            RequestStream(request.bytes(body: bytes("{}")), .whole).requests.first
+            RequestStream(request.serialize(body: bytes("{}")), .whole).requests.first
         )
         #expect(read.operation == "DynamoDB_20120810.ListTables" && read.body == "{}")
-        let control = HTTPRequestBuilder.control("POST", "/_atoll/clock", host: "h")
-        let other = try #require(RequestStream(control.bytes(), .whole).requests.first)
+        let control = HTTPRequestBuilder.controlRequest("POST", "/_atoll/clock", host: "h")
+        let other = try #require(RequestStream(control.serialize(), .whole).requests.first)
         #expect(other.isControl && other.path == "/_atoll/clock" && other.method == .post)
     }
 

@@ -152,7 +152,7 @@ import Testing
         var refused = 0
         for round in 0..<fuzzCount(120_000) {
             let input = mutated(
-                seeds[Int(random.below(UInt64(seeds.count)))],
+                seeds[Int(random.next(below: UInt64(seeds.count)))],
                 &random,
                 hazards: hazards
             )
@@ -168,7 +168,7 @@ import Testing
     @Test("random bytes are never a request") func noise() {
         var random = SplitMix64(seed: 7)
         for _ in 0..<fuzzCount(20_000) {
-            let noise = (0..<Int(random.below(200))).map { _ in
+            let noise = (0..<Int(random.next(below: 200))).map { _ in
                 UInt8(truncatingIfNeeded: random.next())
             }
             #expect(RequestStream(noise, .whole).requests.isEmpty)

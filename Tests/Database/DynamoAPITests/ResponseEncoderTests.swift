@@ -106,7 +106,7 @@ import Testing
                 .transactWriteItems(
                     TransactWriteItemsResponse(
                         consumed: [written],
-                        collections: [TableCollections(table: "tab", sizes: sizes)]
+                        collections: [TableItemCollectionSizes(table: "tab", sizes: sizes)]
                     )
                 )
             )

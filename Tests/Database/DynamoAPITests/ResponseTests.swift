@@ -54,8 +54,8 @@ private struct ResponseStream: Equatable {
             previousTimestamp: HybridTimestamp(time: 16, region: RegionID(0)),
             previousWrite: bytes("ends\r\nthe: line")
         )
-        let fields = VersionHeaders.lines(of: note)
-        writer.append(ResponseHead(status: 200), body: body, fields: fields, to: &out)
+        let fields = VersionHeaders.encodeHeaders(for: note)
+        writer.appendResponse(ResponseHead(status: 200), body: body, fields: fields, to: &out)
         var parser = ResponseParser()
         parser.append(out)
         let response = try #require(try parser.next())
@@ -94,16 +94,16 @@ private struct ResponseStream: Equatable {
             VersionHeaderEntry(),
         ]
         let responses = [
-            VersionHeaders.lines(
-                of: .transactWriteItems(TransactWriteItemsResponse(versions: notes)),
-                nil
+            VersionHeaders.encodeHeaders(
+                for: .transactWriteItems(TransactWriteItemsResponse(versions: notes)),
+                version: nil
             ),
-            VersionHeaders.lines(
-                of: .transactGetItems(TransactGetItemsResponse(items: [], versions: notes)),
-                nil
+            VersionHeaders.encodeHeaders(
+                for: .transactGetItems(TransactGetItemsResponse(items: [], versions: notes)),
+                version: nil
             ),
-            VersionHeaders.lines(
-                of: .transactionCancelled(
+            VersionHeaders.encodeHeaders(
+                for: .transactionCancelled(
                     notes.map { note in
                         var reason = CancellationReason.none
                         reason.version = note == ItemVersionInfo() ? nil : note
@@ -120,18 +120,18 @@ private struct ResponseStream: Equatable {
             )
             var writer = ResponseWriter(seed: 1)
             var out: [UInt8] = []
-            writer.append(ResponseHead(status: 200), body: [], fields: fields, to: &out)
+            writer.appendResponse(ResponseHead(status: 200), body: [], fields: fields, to: &out)
             var parser = ResponseParser()
             parser.append(out)
             let response = try #require(try parser.next())
-            #expect(VersionHeaders.entries(in: parser.bytes[response.versions]) == entries)
+            #expect(VersionHeaders.parseEntries(in: parser.bytes[response.versions]) == entries)
         }
         for malformed in [
             "", "1.0/w/-", "1.0/w/-/-/-", "-/-/-/-,", "-/%2/-/-", "-/%zz/-/-", "-//-/-",
         ] {
-            #expect(VersionHeaders.entries(in: bytes(malformed)[...]) == nil, "\(malformed)")
+            #expect(VersionHeaders.parseEntries(in: bytes(malformed)[...]) == nil, "\(malformed)")
         }
-        #expect(VersionHeaders.lines(of: .transactionCancelled([.none])).isEmpty)
+        #expect(VersionHeaders.encodeHeaders(for: .transactionCancelled([.none])).isEmpty)
     }
 
     @Test("100 actions fit into a head, with names if these are short") func longVersions() throws {
@@ -150,13 +150,13 @@ private struct ResponseStream: Equatable {
             let reply = OperationResponse.transactWriteItems(
                 TransactWriteItemsResponse(versions: notes)
             )
-            let fields = VersionHeaders.lines(of: reply, nil)
-            writer.append(ResponseHead(status: 200), body: [], fields: fields, to: &out)
+            let fields = VersionHeaders.encodeHeaders(for: reply, version: nil)
+            writer.appendResponse(ResponseHead(status: 200), body: [], fields: fields, to: &out)
             var parser = ResponseParser()
             parser.append(out)
             let response = try #require(try parser.next())
             let entries = try #require(
-                VersionHeaders.entries(in: parser.bytes[response.versions])
+                VersionHeaders.parseEntries(in: parser.bytes[response.versions])
             )
             #expect(entries.count == 100 && entries.allSatisfy { !$0.timestamp.isEmpty })
             #expect(entries.allSatisfy { $0.write == (isNamed ? write : []) })
@@ -169,7 +169,7 @@ private struct ResponseStream: Equatable {
         for _ in 0..<1_000 {
             var outs: [[UInt8]] = [[], []]
             for index in 0..<2 {
-                writers[index].append(ResponseHead(status: 400), body: [], to: &outs[index])
+                writers[index].appendResponse(ResponseHead(status: 400), body: [], to: &outs[index])
             }
             #expect(outs[0] == outs[1])
             ids.insert(text(outs[0]))
@@ -182,7 +182,7 @@ private struct ResponseStream: Equatable {
         var writer = ResponseWriter(seed: 1)
         for error in [HTTPError.badChunk, .headTooLarge, .bodyTooLarge, .unknownExpectation] {
             var out: [UInt8] = []
-            writer.append(error, to: &out)
+            writer.appendErrorResponse(error, to: &out)
             let stream = ResponseStream(out, .whole)
             #expect(stream.responses.map(\.status) == [error.status])
             #expect(stream.responses.map(\.keepsAlive) == [false])
@@ -192,7 +192,7 @@ private struct ResponseStream: Equatable {
     @Test("a body that is too large is refused without another one") func rejectsSilently() {
         var writer = ResponseWriter(seed: 1)
         var out: [UInt8] = []
-        writer.append(HTTPError.bodyTooLarge, to: &out)
+        writer.appendErrorResponse(HTTPError.bodyTooLarge, to: &out)
         #expect(text(out).hasPrefix("HTTP/1.1 413 Request Entity Too Large\r\n"))
         #expect(text(out).hasSuffix("\r\nContent-Length: 0\r\n\r\n"))
         #expect(!text(out).contains("Content-Type"))
@@ -200,9 +200,9 @@ private struct ResponseStream: Equatable {
 
     @Test("responses tell when they were made, if the host does") func dates() {
         var writer = ResponseWriter(seed: 1)
-        writer.setTime(WallTime(nanoseconds: 1_431_379_293_291_000_000))
+        writer.updateDateHeader(WallTime(nanoseconds: 1_431_379_293_291_000_000))
         var out: [UInt8] = []
-        writer.append(ResponseHead(status: 200), body: [], to: &out)
+        writer.appendResponse(ResponseHead(status: 200), body: [], to: &out)
         #expect(text(out).contains("\r\nDate: Mon, 11 May 2015 21:21:33 GMT\r\n"))
     }
 
@@ -272,7 +272,7 @@ private struct ResponseStream: Equatable {
     @Test("a relayed response keeps status, headers and body") func relays() throws {
         var writer = ResponseWriter(seed: 3)
         var out: [UInt8] = []
-        writer.append(
+        writer.appendResponse(
             ResponseHead(status: 400, keepsAlive: false),
             body: bytes("{}"),
             fields: bytes("\r\nx-atoll-stamp: x"),
@@ -282,7 +282,7 @@ private struct ResponseStream: Equatable {
         parser.append(out)
         let response = try #require(try parser.next())
         var relayed: [UInt8] = []
-        parser.appendRelayed(response, keepsAlive: true, to: &relayed)
+        parser.appendProxiedResponse(response, keepsAlive: true, to: &relayed)
         let read = ResponseStream(relayed, .whole)
         #expect(read.responses.map(\.status) == [400])
         #expect(read.responses.map(\.body) == ["{}"])

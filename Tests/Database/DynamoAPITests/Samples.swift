@@ -41,7 +41,7 @@ enum Cut: Sendable {
             var pieces: [[UInt8]] = []
             var start = 0
             while start < input.count {
-                let end = min(input.count, start + 1 + Int(random.below(UInt64(max))))
+                let end = min(input.count, start + 1 + Int(random.next(below: UInt64(max))))
                 pieces.append(Array(input[start..<end]))
                 start = end
             }
@@ -106,19 +106,19 @@ struct RequestStream: Equatable, Sendable {
 /// Changes a few bytes of an input: replaces, removes, doubles, or inserts what parsers trip over.
 func mutated(_ input: [UInt8], _ random: inout SplitMix64, hazards: [[UInt8]]) -> [UInt8] {
     var input = input
-    for _ in 0..<1 + random.below(4) {
-        let index = Int(random.below(UInt64(input.count + 1)))
-        switch random.below(5) {
+    for _ in 0..<1 + random.next(below: 4) {
+        let index = Int(random.next(below: UInt64(input.count + 1)))
+        switch random.next(below: 5) {
         case 0 where index < input.count:
             input[index] = UInt8(truncatingIfNeeded: random.next())
         case 1 where index < input.count: input.remove(at: index)
         case 2:
-            let end = min(input.count, index + Int(random.below(20)))
+            let end = min(input.count, index + Int(random.next(below: 20)))
             input.insert(contentsOf: input[index..<end], at: index)
         case 3 where index < input.count:
-            input.removeSubrange(index..<min(input.count, index + Int(random.below(30))))
+            input.removeSubrange(index..<min(input.count, index + Int(random.next(below: 30))))
         default:
-            let hazard = hazards[Int(random.below(UInt64(hazards.count)))]
+            let hazard = hazards[Int(random.next(below: UInt64(hazards.count)))]
             input.insert(contentsOf: hazard, at: index)
         }
     }

@@ -45,7 +45,7 @@ import Testing
 
     @Test("a window's state comes back as it was returned") func window() throws {
         let name = ShardName(openedAt: 1, partition: 2)
-        let window = TriggerWindow(start: 60, end: 120, state: Array(#"{"n":[1,2]}"#.utf8))
+        let window = TumblingWindow(start: 60, end: 120, state: Array(#"{"n":[1,2]}"#.utf8))
         let event = FunctionEvent.changes([], name, window)
         let json = try JSONValue(parsing: event.encoded(self.source))
         #expect(json["state"]?["n"]?.array?.count == 2)
@@ -146,7 +146,7 @@ import Testing
             )
         )
         let request = try #require(try parser.next())
-        let read = try LambdaRESTRouter.translate(request, parser.bytes)
+        let read = try LambdaRESTRouter.translateRequest(request, parser.bytes)
         let target = String(decoding: read.bytes[read.target], as: UTF8.self)
         #expect(target == ServiceOperation.updateEventSourceMapping.target)
         let body = try JSONValue(parsing: Array(read.bytes[read.body]))

@@ -37,15 +37,15 @@ struct FuzzTests {
     )
 
     private static func pick(_ choices: [[UInt8]], _ random: inout SplitMix64) -> [UInt8] {
-        choices[Int(random.below(UInt64(choices.count)))]
+        choices[Int(random.next(below: UInt64(choices.count)))]
     }
 
     private static func mutated(_ random: inout SplitMix64) -> [UInt8] {
         var text = self.pick(self.seeds, &random)
-        for _ in 0...random.below(5) {
-            let position = Int(random.below(UInt64(text.count + 1)))
-            let end = min(text.count, position + Int(random.below(20)))
-            switch random.below(6) {
+        for _ in 0...random.next(below: 5) {
+            let position = Int(random.next(below: UInt64(text.count + 1)))
+            let end = min(text.count, position + Int(random.next(below: 20)))
+            switch random.next(below: 6) {
             case 0 where position < text.count:
                 text[position] = UInt8(truncatingIfNeeded: random.next())
             case 1 where position < text.count: text.remove(at: position)
@@ -55,7 +55,7 @@ struct FuzzTests {
             case 4: text.removeSubrange(position..<end)
             default:
                 let other = self.pick(self.seeds, &random)
-                let cut = Int(random.below(UInt64(other.count + 1)))
+                let cut = Int(random.next(below: UInt64(other.count + 1)))
                 text = Array(text[..<position]) + other[cut...]
             }
         }
@@ -65,7 +65,7 @@ struct FuzzTests {
     /// Parses a text as all four kinds and, where it is accepted, evaluates it.
     ///
     /// Returns how many kinds accepted it.
-    private static func exercise(_ text: [UInt8], _ substitutions: Substitutions) throws -> Int {
+    private static func exercise(_ text: [UInt8], _ substitutions: ExpressionPlaceholders) throws -> Int {
         var accepted = 0
         var bindings = substitutions
         if let condition = try? ConditionExpression(parsing: text, &bindings) {
@@ -74,7 +74,7 @@ struct FuzzTests {
             _ = condition.evaluate(on: nil)
         }
         if let condition = try? KeyConditionExpression(parsing: text, &bindings) {
-            if let range = try? condition.resolved(schema: self.schema) {
+            if let range = try? condition.resolveKeyRange(schema: self.schema) {
                 accepted += 1
                 _ = try KeyBounds(self.schema, partition: range.partition, sort: range.sort)
             }

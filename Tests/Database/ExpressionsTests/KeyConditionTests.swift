@@ -25,10 +25,10 @@ struct KeyConditionTests {
     private func range(
         _ text: String,
         _ schema: KeySchema
-    ) throws(ExpressionError) -> KeySelection {
+    ) throws(ExpressionError) -> QueryKeyRange {
         guard var substitutions = try? samples() else { throw ExpressionError("samples") }
         let condition = try KeyConditionExpression(parsing: bytes(text), &substitutions)
-        return try condition.resolved(schema: schema)
+        return try condition.resolveKeyRange(schema: schema)
     }
 
     @Test(
@@ -48,7 +48,7 @@ struct KeyConditionTests {
     func forms(example: Example<SortKeyBounds>) throws {
         #expect(
             try self.range(example.text, Self.pair)
-                == KeySelection(partition: "str", sort: example.outcome)
+                == QueryKeyRange(partition: "str", sort: example.outcome)
         )
     }
 
@@ -56,7 +56,7 @@ struct KeyConditionTests {
     func prefix() throws {
         #expect(
             try self.range("pk = :s AND begins_with(sk, :t)", Self.texts)
-                == KeySelection(partition: "str", sort: .beginsWith("tower"))
+                == QueryKeyRange(partition: "str", sort: .beginsWith("tower"))
         )
     }
 
@@ -71,7 +71,7 @@ struct KeyConditionTests {
             let item = Item(["pk": .string(bytes(partition)), "sk": .number(DecimalNumber(sort))])
             let key = try ItemKey(Self.pair, from: item).bytes
             let isInside =
-                !ByteOrder.isLess(key, bounds.from) && ByteOrder.isLess(key, bounds.to)
+                !ByteComparison.isLess(key, bounds.from) && ByteComparison.isLess(key, bounds.to)
             #expect(isInside == fits, "\(partition) \(sort)")
         }
     }

@@ -86,7 +86,7 @@ struct LegacyConditionTests {
 
     @Test("each operator", arguments: examples)
     func operators(example: LegacyExample) throws {
-        try example.condition.check()
+        try example.condition.validate()
         let tree = try #require(ConditionExpression(LegacyConditions([example.condition])))
         #expect(tree.evaluate(on: Self.item) == example.holds)
     }
@@ -193,14 +193,14 @@ struct LegacyConditionTests {
 
     @Test("values that an operator does not take", arguments: refused)
     func rejects(condition: LegacyCondition, message: String) {
-        #expect(rejection { () throws(ExpressionError) in try condition.check() } == message)
+        #expect(rejection { () throws(ExpressionError) in try condition.validate() } == message)
     }
 }
 
 @Suite("Legacy updates: one engine with expressions")
 struct LegacyUpdateTests {
     private func apply(_ updates: [LegacyUpdate], to item: Item?) throws -> Item {
-        for update in updates { try update.check() }
+        for update in updates { try update.validate() }
         let update = try #require(UpdateExpression(updates))
         return try update.apply(to: item, key: Item(["k": 1]))
     }
@@ -256,7 +256,7 @@ struct LegacyUpdateTests {
     @Test("what an action does not go with")
     func rejects() {
         func message(_ update: LegacyUpdate) -> String {
-            rejection { () throws(ExpressionError) in try update.check() }
+            rejection { () throws(ExpressionError) in try update.validate() }
         }
         let invalid = "One or more parameter values were invalid: "
         #expect(
@@ -305,7 +305,7 @@ struct LegacyReadTests {
 
     private func resolve(_ conditions: [LegacyCondition]) -> String {
         rejection { () throws(ExpressionError) in
-            try KeyConditionExpression(conditions).resolved(schema: Self.schema)
+            try KeyConditionExpression(conditions).resolveKeyRange(schema: Self.schema)
         }
     }
 
@@ -313,10 +313,10 @@ struct LegacyReadTests {
     func bounds() throws {
         let equal = condition("p", .equal, ["x"])
         let range = try KeyConditionExpression([condition("s", .between, [1, 2]), equal])
-            .resolved(schema: Self.schema)
-        #expect(range == KeySelection(partition: "x", sort: .between(1, 2)))
-        let whole = try KeyConditionExpression([equal]).resolved(schema: Self.schema)
-        #expect(whole == KeySelection(partition: "x", sort: .all))
+            .resolveKeyRange(schema: Self.schema)
+        #expect(range == QueryKeyRange(partition: "x", sort: .between(1, 2)))
+        let whole = try KeyConditionExpression([equal]).resolveKeyRange(schema: Self.schema)
+        #expect(whole == QueryKeyRange(partition: "x", sort: .all))
     }
 
     @Test("what is no key condition")

@@ -14,7 +14,7 @@ private indirect enum Tree {
         guard depth > 0, random.chance(4, outOf: 5) else {
             return .leaf(random.chance(1, outOf: 2))
         }
-        switch random.below(3) {
+        switch random.next(below: 3) {
         case 0: return .not(.random(&random, depth: depth - 1))
         case 1:
             let left = Tree.random(&random, depth: depth - 1)
@@ -55,7 +55,7 @@ private indirect enum Tree {
                     "one <> :n", "attribute_exists(a)", "one BETWEEN :two AND :two",
                     "one IN (:two)",
                 ]
-            bare = forms[Int(random.below(4))]
+            bare = forms[Int(random.next(below: 4))]
         case .not(let inner): bare = "NOT " + inner.text(in: 2, &random)
         case .and(let left, let right):
             let first = left.text(in: 1, &random)
@@ -86,7 +86,7 @@ struct ModelTests {
     @Test("list positions in an update are those before it", arguments: 1...500)
     func listPositions(seed: Int) throws {
         var random = SplitMix64(seed: UInt64(seed))
-        let count = Int(random.below(8))
+        let count = Int(random.next(below: 8))
         let original = (0..<count).map { AttributeValue.number(DecimalNumber($0)) }
         var kept: [AttributeValue?] = original
         var appended: [AttributeValue] = []
@@ -114,7 +114,7 @@ struct ModelTests {
         if sections.isEmpty { return }
         let text = sections.joined(separator: " ")
 
-        var substitutions = try Substitutions(names: nil, values: values.isEmpty ? nil : values)
+        var substitutions = try ExpressionPlaceholders(names: nil, values: values.isEmpty ? nil : values)
         let update = try UpdateExpression(parsing: bytes(text), &substitutions)
         let item = try update.apply(to: Item(["l": .list(original)]), key: Item())
         #expect(

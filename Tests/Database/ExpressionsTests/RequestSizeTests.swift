@@ -4,12 +4,12 @@ import Testing
 
 /// What expressions count for in a request, to the byte, as measured against the service.
 @Suite("Expressions: what they add to a request") struct RequestSizeTests {
-    private func names() throws -> Substitutions {
+    private func names() throws -> ExpressionPlaceholders {
         let values: [(String, AttributeValue)] = [
             (":s", "abcde"), (":n", 12), (":l", ["x"]), (":ss", .stringSet([bytes("a")])),
             (":w", "x"), (":t", "S"), (":m", ["k": "x"]),
         ]
-        return try Substitutions(
+        return try ExpressionPlaceholders(
             names: [(bytes("#n"), bytes("name"))],
             values: values.map { (bytes($0.0), $0.1) }
         )
@@ -72,7 +72,7 @@ import Testing
     @Test("an update may count for 400 KB, used or not") func limit() throws {
         func check(_ text: String, _ count: Int) -> String {
             rejection { () throws(ExpressionError) in
-                var names = try Substitutions(
+                var names = try ExpressionPlaceholders(
                     names: nil,
                     values: [(bytes(":v"), .string(Array(repeating: 0x78, count: count)))]
                 )

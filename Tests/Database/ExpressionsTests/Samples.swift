@@ -5,8 +5,8 @@ import Testing
 func bytes(_ text: String) -> [UInt8] { Array(text.utf8) }
 
 /// Substitutions that the tables share: a placeholder for each type.
-func samples() throws -> Substitutions {
-    try Substitutions(
+func samples() throws -> ExpressionPlaceholders {
+    try ExpressionPlaceholders(
         names: [
             (bytes("#a"), bytes("a")), (bytes("#b"), bytes("b")), (bytes("#name"), bytes("name")),
             (bytes("#dot"), bytes("x.y")), (bytes("#1"), bytes("one")),

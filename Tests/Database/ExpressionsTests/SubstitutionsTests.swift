@@ -6,13 +6,13 @@ import Testing
 struct SubstitutionsTests {
     private func names(_ keys: [String]) -> String {
         rejection { () throws(ExpressionError) in
-            try Substitutions(names: keys.map { (bytes($0), bytes("a")) }, values: nil)
+            try ExpressionPlaceholders(names: keys.map { (bytes($0), bytes("a")) }, values: nil)
         }
     }
 
     private func values(_ keys: [String]) -> String {
         rejection { () throws(ExpressionError) in
-            try Substitutions(names: nil, values: keys.map { (bytes($0), 1) })
+            try ExpressionPlaceholders(names: nil, values: keys.map { (bytes($0), 1) })
         }
     }
 
@@ -55,7 +55,7 @@ struct SubstitutionsTests {
 
     @Test("what no expression uses is refused, names before values")
     func unused() throws {
-        var substitutions = try Substitutions(
+        var substitutions = try ExpressionPlaceholders(
             names: [(bytes("#x"), bytes("x")), (bytes("#y"), bytes("y"))],
             values: [(bytes(":x"), 1), (bytes(":y"), 2)]
         )
@@ -80,7 +80,7 @@ struct SubstitutionsTests {
     @Test("many placeholders are found as well as few")
     func many() throws {
         let keys = (0..<500).map { "v\($0 * 7 % 500)" }
-        var substitutions = try Substitutions(
+        var substitutions = try ExpressionPlaceholders(
             names: keys.map { (bytes("#" + $0), bytes($0)) },
             values: keys.map { (bytes(":" + $0), .string(bytes($0))) }
         )
@@ -89,7 +89,7 @@ struct SubstitutionsTests {
                 parsing: bytes("#\(key) = :\(key)"),
                 &substitutions
             )
-            let item = Item().setting(bytes(key), .string(bytes(key)))
+            let item = Item().settingAttribute(bytes(key), to: .string(bytes(key)))
             #expect(condition.evaluate(on: item))
         }
         try substitutions.requireAllUsed()

@@ -23,7 +23,7 @@ struct UpdateApplicationTests {
     }
 
     private func update(_ text: String) throws(ExpressionError) -> UpdateExpression {
-        var substitutions = try Substitutions(names: nil, values: Self.values())
+        var substitutions = try ExpressionPlaceholders(names: nil, values: Self.values())
         return try UpdateExpression(parsing: bytes(text), &substitutions)
     }
 
@@ -207,7 +207,7 @@ struct UpdateApplicationTests {
     @Test("sums that leave the range of numbers are refused")
     func overflow() throws {
         let huge = try DecimalNumber(text: "9.9999999999999999999999999999999999999E125")
-        var substitutions = try Substitutions(
+        var substitutions = try ExpressionPlaceholders(
             names: nil,
             values: [(bytes(":h"), .number(huge)), (bytes(":n"), 1)]
         )
@@ -231,7 +231,7 @@ struct UpdateApplicationTests {
         let large = AttributeValue.string(Array(repeating: 0x61, count: 300 * 1024))
         var deep: AttributeValue = 1
         for _ in 0..<31 { deep = ["d": deep] }
-        var substitutions = try Substitutions(
+        var substitutions = try ExpressionPlaceholders(
             names: nil,
             values: [(bytes(":large"), large), (bytes(":deep"), deep)]
         )

@@ -19,7 +19,7 @@ struct UpdateSizeTests {
         var low = Self.limit - 400
         var high = Self.limit + 400
         func size(_ padding: Int) throws -> Int? {
-            var substitutions = try Substitutions(
+            var substitutions = try ExpressionPlaceholders(
                 names: nil,
                 values: [
                     (bytes(":pad"), .string(Array(repeating: 0x78, count: padding))),
@@ -70,7 +70,7 @@ struct UpdateSizeTests {
 
     private func apply(_ text: String, to old: AttributeMap) throws(ExpressionError) -> Item {
         // Only statements may append to what is appended.
-        var substitutions = try Substitutions(names: nil, values: nil, isPartiQL: true)
+        var substitutions = try ExpressionPlaceholders(names: nil, values: nil, isPartiQL: true)
         let update = try UpdateExpression(parsing: bytes(text), &substitutions)
         return try update.apply(to: Item(old), key: Item(["k": "K"]))
     }

@@ -5,7 +5,7 @@ import Raft
 /// Three voters whose disks are arrays, 20 ms from each other.
 final class Regions {
     final class Disk: LogStorage {
-        var record = VoterRecord()
+        var record = PersistedVoterState()
         var log: [Entry] = []
 
         func entries(_ from: LogIndex, through: LogIndex, bytesMax: Int) -> [Entry]? {
@@ -18,7 +18,7 @@ final class Regions {
     static let all = (0..<3).map { RegionID(UInt8($0)) }
 
     private let disks = (0..<3).map { _ in Disk() }
-    private(set) var voters: [Voter] = []
+    private(set) var voters: [RegionVoter] = []
     private var epoch: UInt64 = 0
     private var flying: [(message: QuorumMessage, to: Int)] = []
     private(set) var now = Instant(nanoseconds: .seconds(1))
@@ -35,9 +35,9 @@ final class Regions {
         self.run(for: .seconds(1))
     }
 
-    private func voter(_ place: Int) -> Voter {
+    private func voter(_ place: Int) -> RegionVoter {
         self.epoch += 1
-        return Voter(
+        return RegionVoter(
             Self.all[place],
             on: NodeID(UInt16(place)),
             epoch: self.epoch,
@@ -53,10 +53,10 @@ final class Regions {
 
     /// The body is its ticket too.
     func write(_ body: UInt8, key: UInt8, in place: Int) {
-        let content = Submission.Content.writes(keys: [[key]], body: [body])
-        self.rejections[UInt64(body)] = self.voters[place].submit(
+        let content = SharedLogSubmission.Content.writes(keys: [[key]], body: [body])
+        self.rejections[UInt64(body)] = self.voters[place].submitToLog(
             content,
-            UInt64(body),
+            ticket: UInt64(body),
             now: self.now
         )
     }
@@ -81,9 +81,9 @@ final class Regions {
     private func turn(_ place: Int, _ messages: [QuorumMessage]) {
         // The first region's clock is far ahead.
         let wall = WallTime(nanoseconds: self.now.nanoseconds + (place == 0 ? .seconds(3_600) : 0))
-        let (time, disk) = (Voter.Time(now: self.now, wall: wall), self.disks[place])
+        let (time, disk) = (RegionVoter.ClockReadings(now: self.now, wall: wall), self.disks[place])
         var effects: [VoterEffect] = []
-        for message in messages { self.voters[place].receive(message, time, disk, into: &effects) }
+        for message in messages { self.voters[place].receiveMessage(message, time, disk, into: &effects) }
         self.voters[place].tick(now: self.now, into: &effects)
         self.voters[place].flush(time, disk, into: &effects)
         for effect in effects { self.perform(effect, place) }
@@ -103,7 +103,7 @@ final class Regions {
         case .append(let entries):
             disk.log = disk.log.prefix(Int(entries[0].index.value) - 1) + entries
             disk.record.last = disk.log[disk.log.count - 1].position
-            disk.record.latest = self.voters[place].latest
+            disk.record.latest = self.voters[place].latestTimestamp
         case .rejected(let ticket, let rejection): self.rejections[ticket] = rejection
         case .send(let message, let region, _):
             guard !self.isCut(place, Int(region.rank)) else { return }

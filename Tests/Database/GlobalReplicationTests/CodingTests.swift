@@ -5,9 +5,9 @@ import Testing
 @Suite("Encodings of replication")
 struct CodingTests {
     static let version = VersionVector(HybridTimestamp(time: 7, region: RegionID(1)))
-        .replaced(by: HybridTimestamp(time: 9, region: RegionID(2)))
+        .successor(at: HybridTimestamp(time: 9, region: RegionID(2)))
 
-    static func conflict(_ image: ConflictRecord.Image) -> ConflictRecord {
+    static func conflict(_ image: ConflictRecord.ItemImage) -> ConflictRecord {
         ConflictRecord(
             table: "orders",
             key: [1, 2, 3],
@@ -23,7 +23,7 @@ struct CodingTests {
         )
     }
 
-    static func batch(_ extent: ChangeBatch.Extent) -> ChangeBatch {
+    static func batch(_ extent: ChangeBatch.SequenceCoverage) -> ChangeBatch {
         ChangeBatch(
             source: RegionID(3),
             epoch: 77,
@@ -66,9 +66,9 @@ struct CodingTests {
 
     @Test(
         "a ledger entry survives, cut anywhere it is refused",
-        arguments: [.deletion, .item([1, 2, 3]), .omitted(size: 9_999)] as [ConflictRecord.Image]
+        arguments: [.deletion, .item([1, 2, 3]), .omitted(size: 9_999)] as [ConflictRecord.ItemImage]
     )
-    func conflicts(image: ConflictRecord.Image) throws {
+    func conflicts(image: ConflictRecord.ItemImage) throws {
         let record = Self.conflict(image)
         try self.roundTrip(record, { record.encode(into: &$0) }) { (reader) throws(DecodingError) in
             try ConflictRecord(from: &reader)
@@ -78,9 +78,9 @@ struct CodingTests {
     @Test(
         "a batch survives, cut anywhere it is refused",
         arguments: [.following(previous: 3, upTo: 5), .backfill, .backfilled(upTo: 12), .query]
-            as [ChangeBatch.Extent]
+            as [ChangeBatch.SequenceCoverage]
     )
-    func batches(extent: ChangeBatch.Extent) throws {
+    func batches(extent: ChangeBatch.SequenceCoverage) throws {
         let batch = Self.batch(extent)
         try self.roundTrip(batch, { batch.encode(into: &$0) }) { (reader) throws(DecodingError) in
             try ChangeBatch(from: &reader)
@@ -105,8 +105,8 @@ struct CodingTests {
     @Test("images of losers above 4 KB are left out")
     func imageLimit() {
         let small = [UInt8](repeating: 1, count: 4_096)
-        #expect(ConflictRecord.retainedImage(small) == .item(small))
-        #expect(ConflictRecord.retainedImage(small + [1]) == .omitted(size: 4_097))
-        #expect(ConflictRecord.retainedImage(nil) == .deletion)
+        #expect(ConflictRecord.sizeLimitedImage(small) == .item(small))
+        #expect(ConflictRecord.sizeLimitedImage(small + [1]) == .omitted(size: 4_097))
+        #expect(ConflictRecord.sizeLimitedImage(nil) == .deletion)
     }
 }

@@ -7,7 +7,7 @@ struct HistogramTests {
     /// Values of all magnitudes.
     static func values(_ seed: UInt64, count: Int) -> [UInt64] {
         var random = SplitMix64(seed: seed)
-        return (0..<count).map { _ in random.next() >> random.below(63) }
+        return (0..<count).map { _ in random.next() >> random.next(below: 63) }
     }
 
     @Test("every quantile is within one per cent of the exact one", arguments: 1...20)

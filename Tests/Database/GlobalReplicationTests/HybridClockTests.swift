@@ -57,13 +57,13 @@ struct HybridClockTests {
         var physical: UInt64 = 1_000
         var greatest: UInt64 = 0
         for event in 1...5_000 as ClosedRange<UInt64> {
-            physical += random.below(3)
-            let issuer = Int(random.below(3))
-            let skewed = physical - random.below(500)
+            physical += random.next(below: 3)
+            let issuer = Int(random.next(below: 3))
+            let skewed = physical - random.next(below: 500)
             greatest = max(greatest, skewed)
             let timestamp = clocks[issuer].nextTimestamp(wall: WallTime(nanoseconds: skewed))
             #expect(timestamp.time >= skewed && timestamp.time <= greatest + event)
-            clocks[Int(random.below(3))].observe(timestamp)
+            clocks[Int(random.next(below: 3))].observe(timestamp)
         }
     }
 

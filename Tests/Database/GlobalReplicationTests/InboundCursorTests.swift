@@ -9,8 +9,8 @@ struct InboundCursorTests {
     @Test("duplicates, overlaps and gaps are told apart")
     func verdicts() {
         var cursors = InboundCursors()
-        func verdict(_ previous: UInt64, _ upTo: UInt64) -> InboundCursors.Verdict {
-            cursors.verdict(source: self.source, epoch: 5, previous: previous, upTo: upTo)
+        func verdict(_ previous: UInt64, _ upTo: UInt64) -> InboundCursors.BatchOrder {
+            cursors.classifyBatch(source: self.source, epoch: 5, previous: previous, upTo: upTo)
         }
         #expect(verdict(0, 3) == .inOrder)
         #expect(verdict(1, 3) == .gap(have: 0))
@@ -19,7 +19,7 @@ struct InboundCursorTests {
         #expect(verdict(4, 12) == .inOrder)
         #expect(verdict(11, 12) == .gap(have: 10))
         cursors.advance(to: .init(source: self.source, epoch: 5, ordinal: 8))
-        #expect(cursors.ordinal(source: self.source, epoch: 5) == 10)
+        #expect(cursors.lastReceivedOrdinal(source: self.source, epoch: 5) == 10)
     }
 
     @Test("another epoch is another stream")
@@ -27,10 +27,10 @@ struct InboundCursorTests {
         var cursors = InboundCursors()
         cursors.advance(to: .init(source: self.source, epoch: 5, ordinal: 10))
         #expect(
-            cursors.verdict(source: self.source, epoch: 6, previous: 10, upTo: 11)
+            cursors.classifyBatch(source: self.source, epoch: 6, previous: 10, upTo: 11)
                 == .gap(have: 0)
         )
-        #expect(cursors.ordinal(source: RegionID(2), epoch: 5) == 0)
+        #expect(cursors.lastReceivedOrdinal(source: RegionID(2), epoch: 5) == 0)
     }
 
     @Test("the heir of a merge is as far as the slower parent, and takes nothing in twice")
@@ -44,7 +44,7 @@ struct InboundCursorTests {
         lower.advance(to: .init(source: self.source, epoch: 3, ordinal: 2))
         let child = InboundCursors(of: [(halves[0], lower), (halves[1], upper)], in: .whole)
         #expect(child.entries.map(\.ordinal) == [4, 7, 0])
-        #expect(halves.map { child.entries[0].includes(9, of: $0.start.bytes) } == [true, false])
+        #expect(halves.map { child.entries[0].hasReceived(ordinal: 9, key: $0.start.bytes) } == [true, false])
         let upperChild = InboundCursors(of: [(.whole, child)], in: halves[1])
         #expect(upperChild.entries.map(\.epoch) == [1, 3])
     }
@@ -69,8 +69,8 @@ struct InboundCursorTests {
             cursors.advance(to: .init(source: self.source, epoch: epoch, ordinal: epoch))
         }
         #expect(cursors.entries.count == InboundCursors.epochsMax + 2)
-        #expect(cursors.ordinal(source: RegionID(0), epoch: 1) == 1)
-        #expect(cursors.ordinal(source: self.source, epoch: 3) == 0)
-        #expect(cursors.ordinal(source: self.source, epoch: 4) == 4)
+        #expect(cursors.lastReceivedOrdinal(source: RegionID(0), epoch: 1) == 1)
+        #expect(cursors.lastReceivedOrdinal(source: self.source, epoch: 3) == 0)
+        #expect(cursors.lastReceivedOrdinal(source: self.source, epoch: 4) == 4)
     }
 }

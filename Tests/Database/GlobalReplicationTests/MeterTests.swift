@@ -41,7 +41,7 @@ struct MeterTests {
             #expect(summary.p50 == delay && summary.p99 == delay && summary.max == delay)
             #expect(summary.count > 9_000)
         }
-        #expect(pair.backlog.watermarkAge(now: now) == delay - .milliseconds(1))
+        #expect(pair.backlog.oldestUnackedAge(now: now) == delay - .milliseconds(1))
         #expect(pair.backlog.backlogChanges == 70)
     }
 
@@ -62,7 +62,7 @@ struct MeterTests {
                 for _ in 0..<4 where !pair.inTransit.isEmpty { pair.apply(at: now) }
             }
             if now >= pausedAt, now < healedAt {
-                ages.append((now, pair.backlog.watermarkAge(now: now)))
+                ages.append((now, pair.backlog.oldestUnackedAge(now: now)))
                 let expected = now.since(pausedAt) / interval + 1
                 #expect(pair.backlog.backlogChanges == expected)
                 #expect(pair.backlog.backlogBytes == expected * 100)
@@ -74,7 +74,7 @@ struct MeterTests {
         // 30 s of backlog at three times the rate net: 10 s, and it is over by 50 s.
         #expect(pair.backlog.backlogChanges == 0 && pair.backlog.oldest == nil)
         let now = Instant(nanoseconds: 10_000 * interval)
-        #expect(pair.backlog.watermarkAge(now: now) == 0)
+        #expect(pair.backlog.oldestUnackedAge(now: now) == 0)
         #expect(pair.lag.summary(lastSeconds: 60, now: now).max == .seconds(30))
     }
 
@@ -100,7 +100,7 @@ struct MeterTests {
                 now.since(pair.inTransit[0].committedAt) >= .milliseconds(40)
             {
                 pair.apply(at: now)
-                busyUntil = now + random.below(.milliseconds(2))
+                busyUntil = now + random.next(below: .milliseconds(2))
             }
             area += pair.backlog.backlogChanges
         }
@@ -137,18 +137,18 @@ struct MeterTests {
         var now = Instant.zero
         let count = 40_000
         for _ in 0..<count {
-            now = now + random.below(1_000)
+            now = now + random.next(below: 1_000)
             instants.append(now)
             meter.recordCommit(meter.committed.adding(bytes: 1), at: now)
         }
         var acknowledged = 0
         while acknowledged < count {
             let exact = now.since(instants[acknowledged])
-            let age = meter.watermarkAge(now: now)
+            let age = meter.oldestUnackedAge(now: now)
             #expect(age >= exact)
             let earlier = max(0, acknowledged - 2 * count / BacklogMeter.samplesMax - 1)
             #expect(age <= now.since(instants[earlier]), "seed \(seed) at \(acknowledged)")
-            acknowledged += 1 + Int(random.below(50))
+            acknowledged += 1 + Int(random.next(below: 50))
             let changes = UInt64(min(acknowledged, count))
             meter.recordAcknowledgement(ChangeTotals(changes: changes, bytes: changes))
         }
@@ -160,12 +160,12 @@ struct MeterTests {
         var meter = BacklogMeter(from: ChangeTotals(changes: 10, bytes: 100))
         let now = Instant(nanoseconds: .seconds(50))
         meter.recordCommit(ChangeTotals(changes: 40, bytes: 400), at: now)
-        #expect(meter.backlogChanges == 30 && meter.watermarkAge(now: now) == 0)
-        meter.recordEarlierCommit(ordinal: 10, committedAt: .zero)
-        #expect(meter.watermarkAge(now: now) == 0, "acknowledged before")
-        meter.recordEarlierCommit(ordinal: 11, committedAt: Instant(nanoseconds: .seconds(20)))
-        #expect(meter.watermarkAge(now: now) == .seconds(30))
+        #expect(meter.backlogChanges == 30 && meter.oldestUnackedAge(now: now) == 0)
+        meter.correctOldestCommitTime(ordinal: 10, committedAt: .zero)
+        #expect(meter.oldestUnackedAge(now: now) == 0, "acknowledged before")
+        meter.correctOldestCommitTime(ordinal: 11, committedAt: Instant(nanoseconds: .seconds(20)))
+        #expect(meter.oldestUnackedAge(now: now) == .seconds(30))
         meter.recordAcknowledgement(ChangeTotals(changes: 40, bytes: 400))
-        #expect(meter.watermarkAge(now: now) == 0 && meter.backlogBytes == 0)
+        #expect(meter.oldestUnackedAge(now: now) == 0 && meter.backlogBytes == 0)
     }
 }

@@ -24,15 +24,15 @@ struct OutboundStreamTests {
     @Test("a change that has to wait stops the reading until then, and what is repeated does not")
     func holding() {
         var stream = OutboundStream(from: .init())
-        _ = stream.willSend(upTo: Self.cursor(1, 1), bytes: 1, now: self.now)
-        stream.hold(until: self.now + 100)
+        _ = stream.trackOutgoingBatch(upTo: Self.cursor(1, 1), bytes: 1, now: self.now)
+        stream.delaySending(until: self.now + 100)
         #expect(stream.batchToSend(now: self.now + 99, lastCommitted: 9) == nil)
-        let isEarly = stream.releaseHoldIfDue(now: self.now + 99)
+        let isEarly = stream.resumeSendingIfDue(now: self.now + 99)
         #expect(!isEarly && stream.batchToSend(now: self.now + 100, lastCommitted: 9)?.from == 2)
-        let isReleased = stream.releaseHoldIfDue(now: self.now + 100)
-        let isReleasedAgain = stream.releaseHoldIfDue(now: self.now + 100)
+        let isReleased = stream.resumeSendingIfDue(now: self.now + 100)
+        let isReleasedAgain = stream.resumeSendingIfDue(now: self.now + 100)
         #expect(isReleased && !isReleasedAgain)
-        stream.hold(until: self.now + 500)
+        stream.delaySending(until: self.now + 500)
         stream.handleLinkReset()
         #expect(stream.batchToSend(now: self.now + 101, lastCommitted: 9)?.from == 1)
     }
@@ -45,7 +45,7 @@ struct OutboundStreamTests {
         var byCount = OutboundStream(from: .init(), limits: limits)
         for index in 1...3 as ClosedRange<UInt64> {
             #expect(byCount.batchToSend(now: self.now, lastCommitted: 99) != nil)
-            let isSent = byCount.willSend(upTo: Self.cursor(index, index), bytes: 1, now: self.now)
+            let isSent = byCount.trackOutgoingBatch(upTo: Self.cursor(index, index), bytes: 1, now: self.now)
             #expect(isSent)
         }
         #expect(byCount.batchToSend(now: self.now, lastCommitted: 99) == nil)
@@ -53,7 +53,7 @@ struct OutboundStreamTests {
         #expect(hasMoved)
         #expect(byCount.batchToSend(now: self.now, lastCommitted: 99)?.previous == 3)
         var byBytes = OutboundStream(from: .init(), limits: limits)
-        let isLargeSent = byBytes.willSend(upTo: Self.cursor(1, 1), bytes: 100, now: self.now)
+        let isLargeSent = byBytes.trackOutgoingBatch(upTo: Self.cursor(1, 1), bytes: 100, now: self.now)
         #expect(isLargeSent)
         #expect(byBytes.batchToSend(now: self.now, lastCommitted: 99) == nil)
     }
@@ -61,9 +61,9 @@ struct OutboundStreamTests {
     @Test("entries without changes settle only when nothing before them is in flight")
     func skipping() {
         var stream = OutboundStream(from: .init())
-        let isSent = stream.willSend(upTo: Self.cursor(4, 3), bytes: 30, now: self.now)
+        let isSent = stream.trackOutgoingBatch(upTo: Self.cursor(4, 3), bytes: 30, now: self.now)
         #expect(isSent)
-        stream.skip(upTo: 9)
+        stream.skipEntries(upTo: 9)
         #expect(stream.acknowledged.index == 0)
         stream.acknowledge(upTo: 2)
         #expect(stream.acknowledged.index == 0, "half a batch acknowledges nothing")
@@ -83,7 +83,7 @@ struct OutboundStreamTests {
         func fill() {
             while stream.inFlightCount < 3 {
                 let next = stream.read.index + 1
-                _ = stream.willSend(upTo: Self.cursor(next, next), bytes: 1, now: self.now)
+                _ = stream.trackOutgoingBatch(upTo: Self.cursor(next, next), bytes: 1, now: self.now)
             }
         }
         fill()
@@ -117,7 +117,7 @@ struct OutboundStreamTests {
         var count = 0
         let now = self.now + span
         while let plan = stream.batchToSend(now: now, lastCommitted: last) {
-            _ = stream.willSend(upTo: Self.cursor(plan.from, plan.from), bytes: bytes, now: now)
+            _ = stream.trackOutgoingBatch(upTo: Self.cursor(plan.from, plan.from), bytes: bytes, now: now)
             count += 1
         }
         return count
@@ -167,7 +167,7 @@ struct OutboundStreamTests {
     func slowLink() {
         var stream = OutboundStream(from: .init())
         for ordinal in 1...6 as ClosedRange<UInt64> {
-            _ = stream.willSend(upTo: Self.cursor(ordinal, ordinal), bytes: 1, now: self.now)
+            _ = stream.trackOutgoingBatch(upTo: Self.cursor(ordinal, ordinal), bytes: 1, now: self.now)
         }
         var now = self.now
         for ordinal in 1...5 as ClosedRange<UInt64> {
@@ -183,26 +183,26 @@ struct OutboundStreamTests {
             now = at
             let isDue = stream.rewindIfTimedOut(now: now)
             #expect(isDue)
-            _ = stream.willSend(upTo: Self.cursor(6, 6), bytes: 1, now: now)
+            _ = stream.trackOutgoingBatch(upTo: Self.cursor(6, 6), bytes: 1, now: now)
         }
         let first = stream.limits.timeout
         #expect(spans == [1, 2, 4, 8, 16, 32, 32].map { $0 * first })
         stream.acknowledge(upTo: 6)
-        _ = stream.willSend(upTo: Self.cursor(7, 7), bytes: 1, now: now)
+        _ = stream.trackOutgoingBatch(upTo: Self.cursor(7, 7), bytes: 1, now: now)
         #expect(stream.timeoutAt == now + first, "it got on, and is as patient as at first")
     }
 
     @Test("a new leader with an old cursor does not send what the receiver has")
     func oldCursor() {
         var stream = OutboundStream(from: Self.cursor(10, 10))
-        let isSent = stream.willSend(upTo: Self.cursor(11, 11), bytes: 1, now: self.now)
+        let isSent = stream.trackOutgoingBatch(upTo: Self.cursor(11, 11), bytes: 1, now: self.now)
         #expect(isSent)
         stream.acknowledge(upTo: 40)
         #expect(stream.acknowledged == Self.cursor(11, 11))
-        let isSentAgain = stream.willSend(upTo: Self.cursor(30, 30), bytes: 1, now: self.now)
+        let isSentAgain = stream.trackOutgoingBatch(upTo: Self.cursor(30, 30), bytes: 1, now: self.now)
         #expect(!isSentAgain)
         #expect(stream.acknowledged == Self.cursor(30, 30))
-        let isNewSent = stream.willSend(upTo: Self.cursor(41, 41), bytes: 1, now: self.now)
+        let isNewSent = stream.trackOutgoingBatch(upTo: Self.cursor(41, 41), bytes: 1, now: self.now)
         #expect(isNewSent)
     }
 
@@ -210,24 +210,24 @@ struct OutboundStreamTests {
     func recording() {
         var stream = OutboundStream(from: .init())
         let late = self.now + stream.limits.recordInterval
-        #expect(stream.cursorToRecord(now: late) == nil)
-        _ = stream.willSend(upTo: Self.cursor(1, 1), bytes: 1, now: self.now)
+        #expect(stream.cursorToPersist(now: late) == nil)
+        _ = stream.trackOutgoingBatch(upTo: Self.cursor(1, 1), bytes: 1, now: self.now)
         stream.acknowledge(upTo: 1)
-        let cursor = stream.cursorToRecord(now: late)
+        let cursor = stream.cursorToPersist(now: late)
         #expect(cursor == Self.cursor(1, 1))
         stream.didProposeCursor(Self.cursor(1, 1), now: late)
-        stream.skip(upTo: 2)
-        #expect(stream.cursorToRecord(now: late + .seconds(60)) == nil)
-        _ = stream.willSend(upTo: Self.cursor(3, 2), bytes: 1, now: late)
+        stream.skipEntries(upTo: 2)
+        #expect(stream.cursorToPersist(now: late + .seconds(60)) == nil)
+        _ = stream.trackOutgoingBatch(upTo: Self.cursor(3, 2), bytes: 1, now: late)
         stream.acknowledge(upTo: 2)
-        #expect(stream.cursorToRecord(now: late) == nil, "too early")
-        stream.skip(upTo: 1 + stream.limits.recordEntries)
-        #expect(stream.cursorToRecord(now: late) != nil, "worth it for the log's sake")
+        #expect(stream.cursorToPersist(now: late) == nil, "too early")
+        stream.skipEntries(upTo: 1 + stream.limits.recordEntries)
+        #expect(stream.cursorToPersist(now: late) != nil, "worth it for the log's sake")
         stream.didProposeCursor(stream.acknowledged, now: late)
-        stream.skip(upTo: stream.acknowledged.index + stream.limits.recordEntriesLate)
-        #expect(stream.cursorToRecord(now: late) == nil, "more may follow")
+        stream.skipEntries(upTo: stream.acknowledged.index + stream.limits.recordEntriesLate)
+        #expect(stream.cursorToPersist(now: late) == nil, "more may follow")
         let later = late + stream.limits.recordIntervalLate
-        #expect(stream.cursorToRecord(now: later) != nil, "nothing did")
+        #expect(stream.cursorToPersist(now: later) != nil, "nothing did")
     }
 
     @Test(
@@ -260,23 +260,23 @@ struct OutboundStreamTests {
                 index: plan.from - 1,
                 totals: ChangeTotals(changes: plan.previous)
             )
-            for index in plan.from...min(400, plan.from + random.below(8)) {
+            for index in plan.from...min(400, plan.from + random.next(below: 8)) {
                 cursor.index = index
                 cursor.totals.changes = ordinals[Int(index) - 1] ?? cursor.totals.changes
             }
             guard cursor.totals.changes > plan.previous else {
-                stream.skip(upTo: cursor.index)
+                stream.skipEntries(upTo: cursor.index)
                 continue
             }
-            guard stream.willSend(upTo: cursor, bytes: 1, now: now) else { continue }
-            for _ in 0..<random.below(3) {
-                let verdict = inbound.verdict(
+            guard stream.trackOutgoingBatch(upTo: cursor, bytes: 1, now: now) else { continue }
+            for _ in 0..<random.next(below: 3) {
+                let verdict = inbound.classifyBatch(
                     source: RegionID(0),
                     epoch: 1,
                     previous: plan.previous,
                     upTo: cursor.totals.changes
                 )
-                let have = inbound.ordinal(source: RegionID(0), epoch: 1)
+                let have = inbound.lastReceivedOrdinal(source: RegionID(0), epoch: 1)
                 switch verdict {
                 case .inOrder:
                     received += (have + 1)...cursor.totals.changes
@@ -292,7 +292,7 @@ struct OutboundStreamTests {
                     continue
                 }
                 if random.chance(2, outOf: 3) {
-                    stream.acknowledge(upTo: inbound.ordinal(source: RegionID(0), epoch: 1))
+                    stream.acknowledge(upTo: inbound.lastReceivedOrdinal(source: RegionID(0), epoch: 1))
                 }
             }
         }

@@ -141,7 +141,7 @@ import Testing
             var rows = CSVReader()
             var (read, errors): ([[[UInt8]]], [Int]) = ([], [])
             for piece in pieces.map(Optional.some) + [nil] {
-                if let piece { rows.append(piece) } else { rows.finish() }
+                if let piece { rows.append(piece) } else { rows.finishInput() }
                 while true {
                     do {
                         guard let row = try rows.next() else { break }

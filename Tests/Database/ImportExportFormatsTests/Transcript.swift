@@ -8,7 +8,7 @@ func transcript(_ format: InputFormat, _ pieces: [[UInt8]]) -> [String] {
     var reader = ItemReader(format)
     var lines: [String] = []
     for piece in pieces.map(Optional.some) + [nil] {
-        if let piece { reader.append(piece) } else { reader.finish() }
+        if let piece { reader.append(piece) } else { reader.finishInput() }
         do throws(FormatError) {
             while let record = try reader.next() { lines.append("\(reader.line): \(text(record))") }
         } catch {
@@ -28,7 +28,7 @@ func text(_ bytes: [UInt8]) -> String { String(decoding: bytes, as: UTF8.self) }
 
 func text(_ item: Item) -> String {
     var writer = JSONWriter()
-    writer.item(item)
+    writer.writeItem(item)
     return text(writer.bytes)
 }
 
@@ -45,4 +45,4 @@ private func text(_ record: InputRecord) -> String {
     }
 }
 
-func item(_ json: String) throws -> Item { try ItemJSON.read(Array(json.utf8)) }
+func item(_ json: String) throws -> Item { try ItemJSON.parseItem(Array(json.utf8)) }

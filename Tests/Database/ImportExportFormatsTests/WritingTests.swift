@@ -14,7 +14,7 @@ import Testing
 
     private func line(_ format: ExportFormat, _ item: Item) -> [UInt8] {
         var out: [UInt8] = []
-        format.append(item, to: &out)
+        format.appendItemLine(item, to: &out)
         return out
     }
 
@@ -47,8 +47,8 @@ import Testing
     @Test("a change has its members in the service's order") func spellsChanges() throws {
         let (keys, old) = (try item(#"{"p":{"S":"k"}}"#), try item(#"{"a":{"N":"1"}}"#))
         var out: [UInt8] = []
-        ExportFormat.json.append(keys: keys, old: old, new: Item(), at: Self.time, to: &out)
-        ExportFormat.ion.append(keys: keys, old: old, new: nil, at: Self.time, to: &out)
+        ExportFormat.json.appendChangeLine(keys: keys, old: old, new: Item(), at: Self.time, to: &out)
+        ExportFormat.ion.appendChangeLine(keys: keys, old: old, new: nil, at: Self.time, to: &out)
         let expected =
             #"{"Metadata":{"WriteTimestampMicros":{"N":"1693467621041000"}},"#
             + #""Keys":{"p":{"S":"k"}},"#
@@ -72,7 +72,7 @@ import Testing
             + #""s3Bucket":"b","s3Prefix":"p/","s3SseAlgorithm":"AES256","s3SseKmsKeyId":null,"#
             + #""manifestFilesS3Key":"p/AWSDynamoDB/01-ab/manifest-files.json","#
             + #""billedSizeBytes":9,"itemCount":3,"outputFormat":"DYNAMODB_JSON"}"#
-        let summary = full.summary(
+        let summary = full.makeSummaryManifest(
             exportTime: Self.time,
             endTime: Self.time,
             itemCount: 3,
@@ -80,12 +80,12 @@ import Testing
         )
         #expect(text(summary) == expected)
         #expect(
-            full.dataKey(0).hasPrefix("p/AWSDynamoDB/01-ab/data/")
-                && full.dataKey(0) != full.dataKey(1)
+            full.dataFileKey(0).hasPrefix("p/AWSDynamoDB/01-ab/data/")
+                && full.dataFileKey(0) != full.dataFileKey(1)
         )
         order["since"] = 1
-        #expect(ExportLayout(order).dataKey(0).hasPrefix("p/AWSDynamoDB/data/"))
-        let files = ExportLayout.manifest(of: [.init(key: "k", itemCount: 8, md5: "m", etag: "e")])
+        #expect(ExportLayout(order).dataFileKey(0).hasPrefix("p/AWSDynamoDB/data/"))
+        let files = ExportLayout.makeFilesManifest(of: [.init(key: "k", itemCount: 8, md5: "m", etag: "e")])
         #expect(
             text(files) == #"{"itemCount":8,"md5Checksum":"m","etag":"e","dataFileS3Key":"k"}"#
                 + "\n"
@@ -104,7 +104,7 @@ import Testing
         let shown = try [("k", 2, 1), ("k", 1, 1), ("k", 3, 0), ("j", 4, 1)]
             .map { try item(#"{"p":{"S":"\#($0)"},"s":{"N":"\#($1)"},"v":{"N":"\#($2)"}}"#) }
             .filter { try filter.matchesKey(ItemKey(Self.schema, from: $0)) && filter.matchesFilter($0) }
-        #expect(shown.map { text(filter.projected($0)) } == [#"{"s":{"N":"2"}}"#])
+        #expect(shown.map { text(filter.applyProjection(to: $0)) } == [#"{"s":{"N":"2"}}"#])
         #expect(throws: ServiceError.self) {
             try ExportFilter(["FilterExpression": "("], Self.schema)
         }

@@ -20,7 +20,7 @@ private struct Left {
             try storage.commit(sync: true)
             if flushed, index == Self.count / 2 { self.items.flush() }
         }
-        self.items.crash()
+        self.items.simulateCrash()
     }
 
     static func entry(_ index: UInt64) -> Entry {
@@ -38,9 +38,9 @@ private struct Left {
     func entries() throws(StoreError) -> [Entry] {
         let journal = try self.open().journal
         guard let facts = journal.metadata(of: Self.group), facts.last.index > .zero else { return [] }
-        return try journal.entries(
-            Self.group,
-            LogIndex(1),
+        return try journal.readEntries(
+            of: Self.group,
+            from: LogIndex(1),
             through: facts.last.index,
             bytesMax: .max
         ) ?? []
@@ -134,7 +134,7 @@ struct JournalDamageTests {
     func cutShortAndGone() throws {
         let left = try Left(flushed: false)
         let storage = try left.open()
-        storage.journal.compact(Left.group, through: Left.all[30].position)
+        storage.journal.scheduleTruncation(Left.group, through: Left.all[30].position)
         storage.put(.item, [1], [1])
         try storage.commit(sync: true)
         // The turn that drops the group waits for space, and meanwhile the items are flushed.
@@ -153,7 +153,7 @@ struct JournalDamageTests {
         storage.put(.item, [1], [1])
         try storage.commit(sync: true)
         let before = left.files.list().count
-        storage.journal.compact(Left.group, through: Left.all[58].position)
+        storage.journal.scheduleTruncation(Left.group, through: Left.all[58].position)
         // The host looks after the node now and then, and commits what that changes.
         for _ in 0..<3 {
             storage.flushWhileIdle()
@@ -189,7 +189,7 @@ struct JournalDamageTests {
             storage.journal.append([Left.entry(Left.count + 1)], to: Left.group)
             left.files.syncsLeft = sync
             #expect(throws: StoreError.self) { try storage.commit(sync: true) }
-            left.items.crash()
+            left.items.simulateCrash()
             #expect(try left.entries().starts(with: Left.all), "at sync \(sync)")
         }
     }

@@ -27,7 +27,7 @@ import Testing
         let files = MemorySegmentFiles()
         let storage = try self.open(files)
         let replica = ReplicaID(node: NodeID(1), incarnation: 2)
-        storage.journal.setVote(Term(2), replica, of: Self.group)
+        storage.journal.setVote(term: Term(2), candidate: replica, of: Self.group)
         storage.journal.setMembers(
             Configuration(voters: [replica], learners: []),
             at: .zero,
@@ -35,7 +35,7 @@ import Testing
         )
         for entry in Self.entries {
             storage.journal.append([entry], to: Self.group)
-            storage.journal.setApplied(through: entry.index, of: Self.group)
+            storage.journal.setAppliedIndex(entry.index, of: Self.group)
             storage.put(.item, [1], [2])
             try storage.commit(sync: true)
         }
@@ -56,12 +56,12 @@ import Testing
         let golden = GoldenBytes("segments")
         let segments = try self.segments()
         #expect(segments.count > 1, "one of them is sealed")
-        try #require(try golden.differences(segments, from: Formats.own.written) == [])
-        for format in Formats.own.oldest...Formats.own.written {
+        try #require(try golden.differences(segments, from: FormatVersions.own.written) == [])
+        for format in FormatVersions.own.oldest...FormatVersions.own.written {
             let journal = try self.open(self.files(golden.lines(of: format))).journal
-            let found = try journal.entries(
-                Self.group,
-                LogIndex(1),
+            let found = try journal.readEntries(
+                of: Self.group,
+                from: LogIndex(1),
                 through: LogIndex(6),
                 bytesMax: .max
             )
@@ -71,8 +71,8 @@ import Testing
 
     @Test("a segment of a later layout is called so, and not thrown away") func later() throws {
         var head = ByteWriter()
-        head.raw(Array("atolog02".utf8) + [UInt8](repeating: 1, count: 24))
-        head.u64(XXHash64.hash(head.bytes))
+        head.writeRawBytes(Array("atolog02".utf8) + [UInt8](repeating: 1, count: 24))
+        head.writeU64(XXHash64.hash(head.bytes))
         let files = try self.files([head.bytes + [UInt8](repeating: 7, count: 2_000)])
         #expect(throws: StoreError.newerFormat("segment 1 of the log")) { _ = try self.open(files) }
         #expect(files.list() == [1])

@@ -7,7 +7,7 @@ import Testing
 /// Logs of a few groups as arrays.
 private struct Model: Equatable {
     struct Log: Equatable {
-        var facts = GroupMetadata()
+        var facts = RaftGroupMetadata()
         var entries: [Entry] = []
         /// What may be given up is committed, and never replaced.
         var committed = LogIndex.zero
@@ -49,17 +49,17 @@ private struct JournalRun {
     // MARK: Changes
 
     mutating func change() {
-        let group = PartitionID(1 + self.random.below(Self.groups))
+        let group = PartitionID(1 + self.random.next(below: Self.groups))
         var log = self.model.logs[group.number] ?? Model.Log()
         let journal = self.storage.journal
-        switch self.random.below(20) {
+        switch self.random.next(below: 20) {
         case 0:
             journal.removeGroup(group)
             self.model.logs[group.number] = nil
             return
         case 1:
             let base = LogPosition(
-                index: log.facts.last.index.advanced(by: Int(self.random.below(9))),
+                index: log.facts.last.index.advanced(by: Int(self.random.next(below: 9))),
                 term: log.facts.last.term
             )
             journal.resetLog(group, after: base)
@@ -72,7 +72,7 @@ private struct JournalRun {
         case 2, 3:
             log.facts.term = log.facts.term.next
             log.facts.votedFor = ReplicaID(node: NodeID(3), incarnation: 2)
-            journal.setVote(log.facts.term, log.facts.votedFor, of: group)
+            journal.setVote(term: log.facts.term, candidate: log.facts.votedFor, of: group)
         case 4:
             log.facts.members = Configuration(voters: [ReplicaID(node: NodeID(1), incarnation: 1)])
             log.facts.membersIndex = log.facts.last.index
@@ -80,7 +80,7 @@ private struct JournalRun {
         case 5...7 where !log.entries.isEmpty: self.compact(group, &log)
         case 8:
             log.facts.isInstalling.toggle()
-            journal.setInstalling(log.facts.isInstalling, group)
+            journal.setInstallingSnapshot(log.facts.isInstalling, for: group)
         default: self.append(group, &log)
         }
         self.model.logs[group.number] = log
@@ -90,14 +90,14 @@ private struct JournalRun {
         // Now and then a leader has others than those that are here.
         let open = log.entries.count { $0.index > log.committed }
         if open > 0, log.entries.count > open, self.random.chance(1, outOf: 8) {
-            log.entries.removeLast(Int(1 + self.random.below(UInt64(open))))
+            log.entries.removeLast(Int(1 + self.random.next(below: UInt64(open))))
             log.facts.last = log.entries[log.entries.count - 1].position
             log.facts.term = log.facts.term.next
-            self.storage.journal.setVote(log.facts.term, log.facts.votedFor, of: group)
+            self.storage.journal.setVote(term: log.facts.term, candidate: log.facts.votedFor, of: group)
         }
         var entries: [Entry] = []
-        for _ in 0...self.random.below(6) {
-            let bytes = self.random.chance(1, outOf: 30) ? 9_000 : Int(self.random.below(300))
+        for _ in 0...self.random.next(below: 6) {
+            let bytes = self.random.chance(1, outOf: 30) ? 9_000 : Int(self.random.next(below: 300))
             entries.append(
                 Entry(
                     term: log.facts.term,
@@ -111,16 +111,16 @@ private struct JournalRun {
         log.entries += entries
         self.storage.journal.append(entries, to: group)
         log.facts.applied = log.facts.last.index
-        self.storage.journal.setApplied(through: log.facts.applied, of: group)
+        self.storage.journal.setAppliedIndex(log.facts.applied, of: group)
     }
 
     /// Compaction may come late, so the model keeps all.
     private mutating func compact(_ group: PartitionID, _ log: inout Model.Log) {
         let open = log.entries.filter { $0.index > log.committed }
         guard !open.isEmpty else { return }
-        let base = open[Int(self.random.below(UInt64(open.count)))].position
+        let base = open[Int(self.random.next(below: UInt64(open.count)))].position
         log.committed = base.index
-        self.storage.journal.compact(group, through: base)
+        self.storage.journal.scheduleTruncation(group, through: base)
     }
 
     // MARK: Turns
@@ -128,12 +128,12 @@ private struct JournalRun {
     /// One turn; the process may die in it, and then begins anew.
     mutating func turn() throws {
         let before = self.model
-        for _ in 0...self.random.below(3) { self.change() }
-        let item = UInt8(self.random.below(50))
+        for _ in 0...self.random.next(below: 3) { self.change() }
+        let item = UInt8(self.random.next(below: 50))
         if self.reclaims, item < 10 { self.storage.reclaimSpace(itemBytes: 0) }
         self.model.items[item] = UInt8(truncatingIfNeeded: self.random.next())
         self.storage.put(.item, [item], [self.model.items[item]!])
-        if self.random.chance(1, outOf: 12) { self.files.bytesLeft = Int(self.random.below(3_000)) }
+        if self.random.chance(1, outOf: 12) { self.files.bytesLeft = Int(self.random.next(below: 3_000)) }
         do throws(StoreError) {
             try self.storage.commit(sync: true)
             if self.reclaims, item >= 40 { self.storage.reclaimSpace(itemBytes: 0) }
@@ -143,7 +143,7 @@ private struct JournalRun {
             self.model = before
         }
         self.files.bytesLeft = nil
-        self.items.crash()
+        self.items.simulateCrash()
         self.storage = try NodeStorage(self.files, self.items, owner: "me", Self.settings)
     }
 
@@ -164,9 +164,9 @@ private struct JournalRun {
             #expect(facts.base.index >= log.facts.base.index)
             let kept = log.entries.drop { $0.index <= facts.base.index }
             guard let first = kept.first else { continue }
-            let entries = try self.storage.journal.entries(
-                group,
-                first.index,
+            let entries = try self.storage.journal.readEntries(
+                of: group,
+                from: first.index,
                 through: facts.last.index,
                 bytesMax: .max
             )

@@ -31,7 +31,7 @@ private struct MixedLoad {
         self.storage.journal.append([large], to: Self.truncated)
         self.storage.put(.item, [1], [1])
         try self.storage.commit(sync: false)
-        self.storage.journal.compact(Self.truncated, through: large.position)
+        self.storage.journal.scheduleTruncation(Self.truncated, through: large.position)
     }
 
     private static func entry(_ index: UInt64, bytes: Int) -> Entry {
@@ -62,11 +62,11 @@ struct SpaceTests {
         }
         // Of 4 MB that were written, 120 KB are live.
         #expect(load.files.list().count <= 7)
-        load.items.crash()
+        load.items.simulateCrash()
         let journal = try NodeStorage(load.files, load.items, owner: "me").journal
-        let entries = try journal.entries(
-            MixedLoad.kept,
-            LogIndex(1),
+        let entries = try journal.readEntries(
+            of: MixedLoad.kept,
+            from: LogIndex(1),
             through: LogIndex(3_000),
             bytesMax: .max
         )

@@ -19,7 +19,7 @@ import Testing
 
     private static func item(_ number: Int) -> Item {
         Requests.item("item-\(number)", value: number)
-            .setting(self.group.name, .string(Array("g".utf8)))
+            .settingAttribute(self.group.name, to: .string(Array("g".utf8)))
     }
 
     private static var query: DynamoAPI.Operation {
@@ -50,7 +50,7 @@ import Testing
                 return records?.first?.status == .active
             }
             #expect(took != nil, "SEED=\(seed)")
-            let found = cluster.send(Self.query, of: 2).page
+            let found = cluster.send(Self.query, toNode: 2).page
             #expect(found?.count == 20, "SEED=\(seed)")
             #expect(cluster.violations == [])
         }
@@ -67,7 +67,7 @@ import Testing
             cluster.setLatency(from: Int(leader.index), to: last, .milliseconds(5))
             let names = (0..<40).map { "t\($0)" }
             for (number, name) in names.enumerated() {
-                cluster.send(Requests.create(name), of: number % 3) { _ in }
+                cluster.send(Requests.create(name), toNode: number % 3) { _ in }
             }
             for name in names {
                 let isMade = cluster.run(within: .seconds(5)) { cluster.isActive(name, in: 0) }
@@ -76,7 +76,7 @@ import Testing
                     for key in 0..<6 {
                         let asked = cluster.now
                         let item = Requests.item("item-\(key)", value: 1)
-                        #expect(cluster.send(Requests.put(name, item), of: machine).isSuccess)
+                        #expect(cluster.send(Requests.put(name, item), toNode: machine).isSuccess)
                         let took = cluster.now.since(asked)
                         #expect(took < .milliseconds(60), "SEED=\(seed), \(name)")
                     }
@@ -93,12 +93,12 @@ import Testing
         plan.partitionsPerTable = 1
         let cluster = Cluster.withTable("music", plan)
         let first = try #require(cluster.leader(of: "music", partition: 0))
-        cluster.crash(first)
+        cluster.crashNode(first)
         let moved = cluster.run(within: .seconds(5)) {
             cluster.leader(of: "music", partition: 0) != nil
         }
         #expect(moved != nil)
-        cluster.start(first)
+        cluster.startNode(first)
         cluster.run(for: .seconds(1))
         #expect(cluster.leader(of: "music", partition: 0) != first)
         for machine in 0..<5 {
@@ -108,7 +108,7 @@ import Testing
             )
             guard
                 case .batchWriteItem(let response)? =
-                    cluster.send(.batchWriteItem(request), of: machine).response
+                    cluster.send(.batchWriteItem(request), toNode: machine).response
             else {
                 Issue.record("node \(machine) finds no leader")
                 continue

@@ -49,7 +49,7 @@ import Testing
     /// The items at the latest moment that the vault has.
     private func latestCount() throws -> Int {
         let timeline = try RestoreTimeline(self.vault)
-        return try timeline.table(at: try #require(timeline.window).upperBound).totals().items
+        return try timeline.pointInTimeTable(at: try #require(timeline.window).upperBound).itemCountAndSize().items
     }
 
     @Test(
@@ -62,7 +62,7 @@ import Testing
         self.fill(cluster)
         cluster.run(for: .seconds(3))
         #expect(
-            cluster.machines.contains { $0.process!.loop.report(onArchive: 7)?.failure != nil }
+            cluster.machines.contains { $0.process!.loop.archiveReport(for: 7)?.failure != nil }
         )
         cluster.archives[7] = self.vault
         cluster.flushArchive(7, in: 0)
@@ -101,22 +101,22 @@ import Testing
         let cluster = Cluster.withTable("music", Cluster.Plan(seed: 1))
         let request = CreateTableRequest(table: "again", schema: Requests.plain)
         func begin(_ job: String) -> DynamoAPI.Operation {
-            .table(.archive(.beginLoad(request, TableLoad(job: job, restore: nil))))
+            .table(.archive(.beginLoad(request, TableLoadJob(job: job, restore: nil))))
         }
         let table = try #require(cluster.insist(begin("one"), of: 0).table)
-        #expect(cluster.send(begin("one"), of: 1).table?.id == table.id)
-        #expect(cluster.send(begin("other"), of: 1).error?.kind == .resourceInUse)
+        #expect(cluster.send(begin("one"), toNode: 1).table?.id == table.id)
+        #expect(cluster.send(begin("other"), toNode: 1).error?.kind == .resourceInUse)
         let known = TableNameAndID(name: "again", id: table.id.text)
         let load = DynamoAPI.Operation.load(.init(known, [Requests.item("k", value: 1)]))
         cluster.insist(load, of: 2)
         cluster.run(for: .seconds(2))
         let read = Requests.get("again", Requests.key("k"))
-        #expect(cluster.send(read, of: 0).error?.kind == .resourceNotFound)
+        #expect(cluster.send(read, toNode: 0).error?.kind == .resourceNotFound)
         cluster.insist(.table(.archive(.endLoad(known, placing: nil))), of: 0)
         #expect(cluster.run(within: .seconds(5)) { cluster.isActive("again", in: 0) } != nil)
         #expect(cluster.insist(read, of: 0).item?.value == 1)
         cluster.insist(Requests.put("again", Requests.item("k", value: 2)), of: 0)
-        #expect(cluster.send(load, of: 2).error?.kind == .resourceNotFound)
+        #expect(cluster.send(load, toNode: 2).error?.kind == .resourceNotFound)
         // Too late to be given up.
         cluster.insist(.table(.archive(.abandonLoad(known))), of: 0)
         #expect(cluster.insist(read, of: 0).item?.value == 2)

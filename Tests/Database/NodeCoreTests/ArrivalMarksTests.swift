@@ -10,7 +10,7 @@ import Testing
         var now = Instant.zero
         for last in 1...20_000 as ClosedRange<UInt64> {
             now = Instant(nanoseconds: .milliseconds(last))
-            marks.update(read: last > behind ? last - behind : 0, last: last, now: now)
+            marks.recordLogProgress(read: last > behind ? last - behind : 0, last: last, now: now)
         }
         return marks.oldest.map { now.since($0) }
     }

@@ -16,7 +16,7 @@ import Testing
 
     /// A name whose item lies in a partition of the table.
     private func name(in partition: Int, of cluster: Cluster) throws -> String {
-        let width = Token.max / UInt64(cluster.plan.partitionsPerTable) + 1
+        let width = HashToken.max / UInt64(cluster.plan.partitionsPerTable) + 1
         let names = (0..<1_000).lazy.map { "n\($0)" }
         let found = try names.first { name in
             let key = try ItemKey(Requests.plain, from: Requests.key(name))
@@ -40,7 +40,7 @@ import Testing
             // Its words take so long that it does not seem to be heard.
             cluster.setLatency(from: asked, to: slow, .seconds(2))
             let batch = Requests.write("music", names.map { .put(Requests.item($0, value: 1)) })
-            let outcome = cluster.send(batch, of: asked)
+            let outcome = cluster.send(batch, toNode: asked)
             #expect(outcome.error?.kind == .internalServer, "SEED=\(seed)")
             #expect(self.value(of: names[0], cluster, at: slow) == nil, "SEED=\(seed)")
             cluster.run(for: .seconds(3))
@@ -62,13 +62,13 @@ import Testing
             }
             // The others hear it, and it does not hear them.
             let others = (0..<3).filter { $0 != leader }
-            for other in others { cluster.cut(from: other, to: leader) }
+            for other in others { cluster.cutLink(from: other, to: leader) }
             // To delete nothing takes no log entry, so that one part succeeds at once.
             let batch = Requests.write(
                 "music",
                 [.delete(key: Requests.key(names[0])), .put(Requests.item(names[1], value: 1))]
             )
-            let outcome = cluster.send(batch, of: leader)
+            let outcome = cluster.send(batch, toNode: leader)
             #expect(outcome.error?.kind == .internalServer, "SEED=\(seed)")
             #expect(self.value(of: names[1], cluster, at: others[0]) == 1, "SEED=\(seed)")
             cluster.healAll()
@@ -88,7 +88,7 @@ import Testing
             return Requests.write("music", items.map { .put($0) })
         }
         var outcomes: [Outcome] = []
-        for prefix in ["a", "b"] { cluster.send(batch(prefix), of: leader) { outcomes.append($0) } }
+        for prefix in ["a", "b"] { cluster.send(batch(prefix), toNode: leader) { outcomes.append($0) } }
         _ = cluster.run(within: .seconds(10)) { outcomes.count == 2 }
         try #require(outcomes.count == 2)
         #expect(outcomes[0].unprocessed?.isEmpty == true)
@@ -110,7 +110,7 @@ import Testing
         let others = (0..<12).map { "other-\($0)" }
         let items = (names + others).map { Requests.item($0, value: 1, padding: 390 << 10) }
         let start = cluster.now
-        let outcome = cluster.send(Requests.write("music", items.map { .put($0) }), of: 0)
+        let outcome = cluster.send(Requests.write("music", items.map { .put($0) }), toNode: 0)
         #expect(outcome.unprocessed == [])
         // To a leader, to its followers and back are four ways of at most 30 ms.
         #expect(cluster.now.since(start) > .milliseconds(130))
@@ -139,7 +139,7 @@ import Testing
             for follower in followers { cluster.setLatency(from: follower, to: leader, .milliseconds(300)) }
             var outcome: Outcome?
             let put = Requests.put("music", Requests.item("a", value: 1))
-            cluster.send(put, of: leader) { outcome = $0 }
+            cluster.send(put, toNode: leader) { outcome = $0 }
             cluster.run(for: .milliseconds(5))
             cluster.insist(.table(.delete("music")), of: deleting)
             _ = cluster.run(within: .seconds(10)) { outcome != nil }

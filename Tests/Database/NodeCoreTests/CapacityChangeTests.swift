@@ -18,9 +18,9 @@ private struct Account {
     init(delay: UInt64 = 0, isGlobal: Bool = false) {
         self.rounds = CatalogReconciler(
             region: Self.region,
-            former: [],
+            formerRegions: [],
             delay: .seconds(delay),
-            streamsKeptFor: 1
+            streamRetention: 1
         )
         var record = CatalogSamples.record("music", Requests.plain, .active)
         var index = CatalogSamples.index(1)
@@ -58,7 +58,7 @@ private struct Account {
         var request = UpdateTableRequest(table: "music")
         adjust(&request)
         do throws(ServiceError) {
-            guard case .propose(let command, _, _) = try self.plane.decide(.update(request)) else {
+            guard case .propose(let command, _, _) = try self.plane.planOperation(.update(request)) else {
                 return "no change"
             }
             self.apply(command)

@@ -46,7 +46,7 @@ import Throttling
 
     private func item(_ number: Int, group: String? = nil, padding: Int = 0) -> Item {
         let item = Requests.item("n\(number)", value: number, padding: padding)
-        return group.map { item.setting(Self.group.name, .string(Array($0.utf8))) } ?? item
+        return group.map { item.settingAttribute(Self.group.name, to: .string(Array($0.utf8))) } ?? item
     }
 
     private func put(_ number: Int, group: String? = nil) -> DynamoAPI.Operation {
@@ -62,7 +62,7 @@ import Throttling
     ) -> (admitted: Int, reasons: Set<String>) {
         var (admitted, reasons) = (0, Set<String>())
         for number in 0..<count {
-            let outcome = cluster.send(request(number), of: number % 3)
+            let outcome = cluster.send(request(number), toNode: number % 3)
             if outcome.isSuccess { admitted += 1 }
             if let error = outcome.error {
                 reasons.insert(error.throttling?.reason ?? error.message)
@@ -76,7 +76,7 @@ import Throttling
     private func usage(_ cluster: Cluster, region: Int = 0) -> [String: UInt64] {
         var sums: [String: UInt64] = [:]
         for machine in cluster.machines where Int(machine.region.rank) == region {
-            for cell in cluster.takeUsage(of: machine.index) {
+            for cell in cluster.takeUsageCounters(of: machine.index) {
                 let name = cell.index ?? cell.table
                 sums[name + " read", default: 0] += cell.reads.sum
                 sums[name + " write", default: 0] += cell.writes.sum
@@ -100,7 +100,7 @@ import Throttling
         #expect(burst.reasons == ["TableWriteProvisionedThroughputExceeded"])
         let later = self.outcomes(cluster, 400, pause: .milliseconds(50)) { self.put($0) }
         #expect((18...22).contains(later.admitted))
-        #expect(cluster.send(Requests.get("music", Requests.key("n0")), of: 0).item != nil)
+        #expect(cluster.send(Requests.get("music", Requests.key("n0")), toNode: 0).item != nil)
     }
 
     @Test("what is spent stays so when the keeper dies, and when it is back") func failover() throws
@@ -109,9 +109,9 @@ import Throttling
         #expect((30...32).contains(self.outcomes(cluster, 60) { self.put($0) }.admitted))
         for _ in 0..<3 {
             let owner = try #require(cluster.catalogLeader(knownTo: 0))
-            cluster.crash(owner)
+            cluster.crashNode(owner)
             cluster.run(for: .seconds(2))
-            cluster.start(owner)
+            cluster.startNode(owner)
             cluster.run(for: .seconds(4))
         }
         #expect(self.outcomes(cluster, 60) { self.put($0) }.admitted <= 3)
@@ -150,7 +150,7 @@ import Throttling
             self.put($0, group: "g\($0)")
         }
         #expect((15...17).contains(writes.admitted))
-        let error = cluster.send(self.put(99), of: 1).error
+        let error = cluster.send(self.put(99), toNode: 1).error
         #expect(error?.throttling?.reason == "IndexWriteProvisionedThroughputExceeded")
         #expect(error?.throttling?.resource == Self.arn + "/index/by-group")
     }
@@ -174,7 +174,7 @@ import Throttling
             let items = (0..<25).map { self.item(round * 25 + $0) }
             let outcome = cluster.send(
                 Requests.write("music", items.map { .put($0) }),
-                of: round % 3
+                toNode: round % 3
             )
             cluster.run(for: .milliseconds(5))
             guard case .batchWriteItem(let response)? = outcome.response else {
@@ -188,7 +188,7 @@ import Throttling
             written.formUnion(items.filter { !left.contains(.put($0)) }.compactMap(\.name))
         }
         #expect(partial > 0 && refused > 0)
-        let found = cluster.send(.scan(ScanRequest(table: "music")), of: 0).page?.items ?? []
+        let found = cluster.send(.scan(ScanRequest(table: "music")), toNode: 0).page?.items ?? []
         #expect(Set(found.compactMap(\.name)) == written)
     }
 
@@ -196,15 +196,15 @@ import Throttling
         let cluster = self.cluster("0.01", self.provisioned(1))
         let keys = BatchGetTable(table: "music", keys: (0..<100).map { Requests.key("n\($0)") })
         let request = DynamoAPI.Operation.batchGetItem(BatchGetItemRequest(tables: [keys]))
-        guard case .batchGetItem(let response)? = cluster.send(request, of: 0).response else {
+        guard case .batchGetItem(let response)? = cluster.send(request, toNode: 0).response else {
             Issue.record("the first keys are read")
             return
         }
         #expect(response.unprocessed.first?.keys.count == 94)
         // Time has brought a little, which is enough for one more.
-        _ = cluster.send(request, of: 0)
+        _ = cluster.send(request, toNode: 0)
         cluster.run(for: .milliseconds(5))
-        #expect(cluster.send(request, of: 0).error?.throttling?.resource == Self.arn)
+        #expect(cluster.send(request, toNode: 0).error?.throttling?.resource == Self.arn)
     }
 
     @Test("a transaction names the actions that were throttled, and leaves no marks")
@@ -212,15 +212,15 @@ import Throttling
         let cluster = self.cluster()
         let names = try TransactionTests.names(cluster, 2)
         let large = Requests.item(names[1], value: 0, padding: 50_000)
-        #expect(cluster.send(Requests.put("music", large), of: 0).isSuccess)
+        #expect(cluster.send(Requests.put("music", large), toNode: 0).isSuccess)
         cluster.run(for: .milliseconds(500))
         let actions = names.map { TransactionTests.put($0, 1) }
-        let both = cluster.send(.transactWriteItems(.init(actions: actions)), of: 0).error
+        let both = cluster.send(.transactWriteItems(.init(actions: actions)), toNode: 0).error
         #expect(both?.reasons.map(\.code) == [CancellationReason.Code.none, .throttlingError])
-        let one = cluster.send(.transactWriteItems(.init(actions: [actions[1]])), of: 0).error
+        let one = cluster.send(.transactWriteItems(.init(actions: [actions[1]])), toNode: 0).error
         #expect(one?.throttling?.reason == "TableWriteKeyRangeThroughputExceeded")
-        #expect(cluster.send(Requests.get("music", Requests.key(names[0])), of: 0).item == nil)
-        #expect(cluster.send(.write(actions[0]), of: 0).isSuccess)
+        #expect(cluster.send(Requests.get("music", Requests.key(names[0])), toNode: 0).item == nil)
+        #expect(cluster.send(.write(actions[0]), toNode: 0).isSuccess)
     }
 
     @Test("a transaction that happened is not throttled when it is repeated") func repeated() throws
@@ -228,9 +228,9 @@ import Throttling
         let cluster = self.cluster("0.01", self.provisioned(10))
         let actions = try TransactionTests.names(cluster, 2).map { TransactionTests.add($0, 1) }
         let request = TransactWriteItemsRequest(actions: actions, token: Array("once".utf8))
-        #expect(cluster.send(.transactWriteItems(request), of: 0).isSuccess)
+        #expect(cluster.send(.transactWriteItems(request), toNode: 0).isSuccess)
         #expect(!self.outcomes(cluster, 40) { self.put($0) }.reasons.isEmpty)
-        #expect(cluster.send(.transactWriteItems(request), of: 1).isSuccess)
+        #expect(cluster.send(.transactWriteItems(request), toNode: 1).isSuccess)
     }
 
     @Test("a transaction does not throttle itself, and is charged once") func large() {
@@ -239,10 +239,10 @@ import Throttling
             ItemWrite(table: "music", action: .put(self.item($0, group: "g\($0)")))
         }
         let request = TransactWriteItemsRequest(actions: actions, token: Array("once".utf8))
-        #expect(cluster.send(.transactWriteItems(request), of: 0).isSuccess)
+        #expect(cluster.send(.transactWriteItems(request), toNode: 0).isSuccess)
         #expect(self.usage(cluster) == ["music write": 400, "by-group write": 200])
         cluster.run(for: .seconds(20))
-        #expect(cluster.send(.transactWriteItems(request), of: 1).isSuccess)
+        #expect(cluster.send(.transactWriteItems(request), toNode: 1).isSuccess)
         #expect(self.usage(cluster) == ["music read": 400])
     }
 
@@ -279,7 +279,7 @@ import Throttling
             (Requests.delete("music", one), ["music write": 2]),
         ]
         for (place, (request, expected)) in cases.enumerated() {
-            _ = cluster.send(request, of: node)
+            _ = cluster.send(request, toNode: node)
             cluster.run(for: .milliseconds(100))
             #expect(self.usage(cluster) == expected, "case \(place)")
         }
@@ -291,17 +291,17 @@ import Throttling
         let cluster = self.cluster(regions: 2) {
             $0.onDemand = OnDemandThroughput(writeUnitsMax: 1_000)
         }
-        let pause = cluster.inject(.pauseReplication(from: 0, to: 1))
+        let pause = cluster.injectFault(.pauseReplication(from: 0, to: 1))
         #expect(
             self.outcomes(cluster, 100, pause: .milliseconds(110)) { self.put($0) }.admitted == 100
         )
-        cluster.heal(pause)
+        cluster.healFault(pause)
         // Ten a second, of which a client that asks for a fifth gets all that it wants.
         let began = cluster.now
         var written: UInt64 = 0
         while cluster.held(of: "music", at: 3) < 100 + written, written < 40 {
             cluster.run(for: .milliseconds(500))
-            #expect(cluster.send(self.put(100 + Int(written)), of: 3).isSuccess)
+            #expect(cluster.send(self.put(100 + Int(written)), toNode: 3).isSuccess)
             written += 1
         }
         let took = cluster.now.since(began)

@@ -41,10 +41,10 @@ import Testing
             let (next, lost) = ((first + 1) % 3, (first + 2) % 3)
             self.age(cluster, to: 30, at: first)
             // It counts from its start until it writes the whole catalog, and cuts no log before.
-            cluster.crash(next)
-            cluster.start(next)
+            cluster.crashNode(next)
+            cluster.startNode(next)
             cluster.run(for: .seconds(2))
-            cluster.crash(lost)
+            cluster.crashNode(lost)
             self.age(cluster, to: 80, at: first)
             var chunks = 0
             cluster.filter = { message, from, _ in
@@ -52,21 +52,21 @@ import Testing
                     from == first
                 else { return true }
                 chunks += 1
-                cluster.after(.zero) { cluster.pause(first) }
+                cluster.schedule(after: .zero) { cluster.pauseNode(first) }
                 return true
             }
-            cluster.start(lost)
+            cluster.startNode(lost)
             let isLevel = cluster.run(within: .seconds(20)) {
                 self.version(cluster, lost) >= 80
                     && self.version(cluster, lost) == self.version(cluster, next)
             }
             #expect(isLevel != nil && chunks == 1, "SEED=\(seed): \(chunks)")
             cluster.filter = nil
-            cluster.resume(first)
+            cluster.resumeNode(first)
             // What it wrote meanwhile is what it reads at its next start.
             cluster.run(for: .seconds(2))
-            cluster.crash(lost)
-            cluster.start(lost)
+            cluster.crashNode(lost)
+            cluster.startNode(lost)
             cluster.run(for: .seconds(2))
             #expect(self.version(cluster, lost) == self.version(cluster, next), "SEED=\(seed)")
             #expect(cluster.machines[lost].process?.loop.node.reporter.checkInvariants() == [])

@@ -15,9 +15,9 @@ private struct Rounds {
     init(delay: Nanoseconds = 0) {
         self.rounds = CatalogReconciler(
             region: RegionID(1),
-            former: [],
+            formerRegions: [],
             delay: delay,
-            streamsKeptFor: .seconds(1)
+            streamRetention: .seconds(1)
         )
     }
 
@@ -30,7 +30,7 @@ private struct Rounds {
     mutating func ready(_ id: TableID, besides silent: Int = 0) {
         self.rounds.setTime(now: self.now, wall: WallTime(nanoseconds: self.now.nanoseconds))
         for partition in self.catalog.partitions(of: id).dropFirst(silent) {
-            _ = self.rounds.recordReady(partition.id, for: id)
+            _ = self.rounds.recordPartitionReady(partition.id, for: id)
         }
     }
 
@@ -113,7 +113,7 @@ private struct Rounds {
         rounds.ready(id)
         #expect(rounds.round().isEmpty, "the table's partitions have not given it what they hold")
         for partition in rounds.catalog.partitions(of: table.id) {
-            _ = rounds.rounds.recordReady(partition.id, for: id)
+            _ = rounds.rounds.recordPartitionReady(partition.id, for: id)
         }
         #expect(rounds.round() == ["music, active, index-1 active"])
     }
@@ -128,29 +128,29 @@ private struct Rounds {
         #expect(rounds.round() == ["tell 0 of music"])
         let table = rounds.catalog.tables[0]
         let version = try #require(table.global?.version)
-        rounds.rounds.recordVersion(version, digest: table.sharedDigest, of: table, in: RegionID(0))
+        rounds.rounds.recordConfirmedVersion(version, digest: table.sharedDigest, of: table, in: RegionID(0))
         #expect(rounds.round().isEmpty)
     }
 
     @Test("where the survivor of a strong table is lost, only the shared log names another")
     func survivor() throws {
         var record = CatalogSamples.record("music", Requests.plain, .active)
-        var global = GlobalState(CatalogSamples.global.id)
+        var global = GlobalTableState(CatalogSamples.global.id)
         global.replicas = [1, 2].map { RegionID($0) }.map {
             let joined = HybridTimestamp(time: 1, region: global.id.region)
             return .init(region: $0, status: .deleting, backfillSource: $0, joined: joined, isBackfilled: true)
         }
-        global.strong = StrongRegions(voters: [0, 1, 2].map { RegionID($0) }, hasWitness: false)
+        global.strong = MRSCRegions(voters: [0, 1, 2].map { RegionID($0) }, hasWitness: false)
         record.global = global
         var rounds = Rounds()
         rounds.apply(.createTable(record))
         let table = rounds.catalog.tables[0]
-        rounds.rounds.recordVersion(global.version, digest: table.sharedDigest, of: table, in: RegionID(2))
-        #expect(global.lacksSurvivor(in: RegionID(1)))
+        rounds.rounds.recordConfirmedVersion(global.version, digest: table.sharedDigest, of: table, in: RegionID(2))
+        #expect(global.areAllReplicasDeleting(in: RegionID(1)))
         #expect(rounds.round() == ["tell 2 of music"], "it neither leaves nor stays")
         var last = global
-        last.remove(RegionID(2))
-        let step = last.nextStep(
+        last.removeRegion(RegionID(2))
+        let step = last.nextMembershipStep(
             in: RegionID(1),
             informed: [],
             filled: [],
@@ -162,12 +162,12 @@ private struct Rounds {
 
         func survival(since: WallTime) -> CatalogCommand? {
             let first = rounds.catalog.partitions(of: table.id)[0].id
-            let report = PartitionReport(.survives, first, in: RegionID(1), at: since)
-            return rounds.rounds.soleSurvivorCommand(of: rounds.catalog.tables[0], by: report)
+            let report = PartitionProgressReport(.survives, first, in: RegionID(1), at: since)
+            return rounds.rounds.makeDropPeersCommand(of: rounds.catalog.tables[0], by: report)
         }
         #expect(survival(since: WallTime(nanoseconds: 77)) == nil, "of a log that it had before")
         rounds.apply(try #require(survival(since: global.id.createdAt)))
-        #expect(rounds.catalog.tables[0].global?.isSoleSurvivor(RegionID(1)) == true)
+        #expect(rounds.catalog.tables[0].global?.isOnlyRemainingReplica(RegionID(1)) == true)
         #expect(survival(since: global.id.createdAt) == nil)
     }
 }

@@ -48,7 +48,7 @@ enum CatalogSamples {
         let time = WallTime(nanoseconds: 1 << 60)
         var state = CapacityState()
         (state.dates.decreasedAt, state.dates.decreases, state.switches) = (time, 3, [time])
-        state.overrides = [ReadOverride(region: RegionID(1))]
+        state.overrides = [ReadCapacityOverride(region: RegionID(1))]
         (state.overrides[0].units, state.overrides[0].unitsMax) = (300, 400)
         state.former = EffectiveCapacity(
             mode: .payPerRequest,
@@ -75,7 +75,7 @@ enum CatalogSamples {
         ] + Self.lineage.map { .lineage($0) }
 
     private static let time = WallTime(nanoseconds: 1 << 60)
-    private static let lineage: [LineageCommand] = [
+    private static let lineage: [SplitMergeCommand] = [
         .begin(
             .split(PartitionID(5), at: KeyBoundary(1 << 60, rest: [0, 1])),
             .heat,
@@ -84,7 +84,7 @@ enum CatalogSamples {
         .begin(.merge(PartitionID(6), PartitionID(7)), .cold, at: Self.time),
         .drain(PartitionID(30)), .close(PartitionID(30)), .finish(PartitionID(30), at: Self.time),
         .abandon(PartitionID(32), at: Self.time),
-        .recordDelivery(PartitionID(5), RetiredDeliveryStatus(indexes: true, regions: false, triggers: [9])),
+        .recordDelivery(PartitionID(5), RetiredPartitionProgress(indexes: true, regions: false, triggers: [9])),
         .forget(PartitionID(5)),
     ]
 
@@ -110,14 +110,14 @@ enum CatalogSamples {
         enabledAt: WallTime(nanoseconds: 3_000_000)
     )
 
-    static var global: GlobalState {
+    static var global: GlobalTableState {
         let id = GlobalTableID(
             region: RegionID(0),
             table: TableID(7),
             createdAt: WallTime(nanoseconds: 8)
         )
-        var global = GlobalState(id)
-        global.add(RegionID(1), backfillSource: RegionID(0), at: WallTime(nanoseconds: 9))
+        var global = GlobalTableState(id)
+        global.addRegion(RegionID(1), backfillSource: RegionID(0), at: WallTime(nanoseconds: 9))
         return global
     }
 
@@ -150,11 +150,11 @@ enum CatalogSamples {
         on catalog: Catalog
     ) -> CatalogCommand {
         let tables = catalog.tables
-        let table = tables.isEmpty ? nil : tables[Int(random.below(UInt64(tables.count)))]
+        let table = tables.isEmpty ? nil : tables[Int(random.next(below: UInt64(tables.count)))]
         let isStale = random.chance(1, outOf: 4)
-        switch (random.below(9), table) {
+        switch (random.next(below: 9), table) {
         case (0...2, _), (3...5, nil):
-            var record = Self.record("table-\(random.below(6))")
+            var record = Self.record("table-\(random.next(below: 6))")
             record.settings.stream = random.chance(1, outOf: 2) ? Self.stream : nil
             return .createTable(record)
         case (3, let table?):
@@ -174,8 +174,8 @@ enum CatalogSamples {
         default:
             return .registerNode(
                 ReplicaID(
-                    node: NodeID(UInt16(random.below(6))),
-                    incarnation: UInt32(random.below(9))
+                    node: NodeID(UInt16(random.next(below: 6))),
+                    incarnation: UInt32(random.next(below: 9))
                 ),
                 boot: random.next()
             )
@@ -196,7 +196,7 @@ enum CatalogSamples {
                 if index % 20 == 0 {
                     // The other node restarts from what it stored.
                     var restored = CatalogSamples.catalog()
-                    try restored.restore(other.encoded)
+                    try restored.restore(fromSnapshot: other.encoded)
                     other = restored
                 }
             }
@@ -222,10 +222,10 @@ enum CatalogSamples {
                 #expect(catalog.layouts.map(\.id) == catalog.tables.map(\.id))
                 for table in catalog.tables {
                     let serving = catalog.servingTable(named: table.name)
-                    #expect(catalog.layout(ofTable: table.name)?.id == serving?.id)
-                    #expect(catalog.layout(named: table.name)?.globals == table.options.globals)
+                    #expect(catalog.servingTableLayout(named: table.name)?.id == serving?.id)
+                    #expect(catalog.tableLayout(named: table.name)?.globals == table.options.globals)
                 }
-                #expect(catalog.layout(named: "absent") == nil)
+                #expect(catalog.tableLayout(named: "absent") == nil)
             }
         }
     }
@@ -238,7 +238,7 @@ enum CatalogSamples {
         for length in 0..<bytes.count {
             var restored = CatalogSamples.catalog()
             #expect(throws: DecodingError.self) {
-                try restored.restore(Array(bytes[..<length]))
+                try restored.restore(fromSnapshot: Array(bytes[..<length]))
             }
         }
     }
@@ -283,7 +283,7 @@ enum CatalogSamples {
             at: WallTime(nanoseconds: 9)
         )
         #expect(catalog.apply(again, at: 4) == .noSuchTable)
-        #expect(catalog.sealedTables.isEmpty)
+        #expect(catalog.deletedTables.isEmpty)
         #expect(catalog.apply(create, at: 5) == .created(TableID(5)))
         #expect(Set(catalog.partitions(of: TableID(5)).map(\.id)).isDisjoint(with: ids))
     }
@@ -340,7 +340,7 @@ enum CatalogSamples {
             return
         }
         #expect(last.added == [] && last.dropped == added && last.partitions.count == 4)
-        #expect(catalog.partitions(of: added[0]).isEmpty && catalog.index(added[0]) == nil)
+        #expect(catalog.partitions(of: added[0]).isEmpty && catalog.findGlobalIndex(added[0]) == nil)
         #expect(catalog.checkInvariants() == [])
     }
 

@@ -71,8 +71,8 @@ import Testing
     private static func load(_ cluster: Cluster, at machine: Int, while isOn: @escaping () -> Bool)
     {
         guard isOn() else { return }
-        cluster.send(Self.put("busy"), of: machine) { _ in }
-        cluster.after(.milliseconds(10)) { [unowned cluster] in
+        cluster.send(Self.put("busy"), toNode: machine) { _ in }
+        cluster.schedule(after: .milliseconds(10)) { [unowned cluster] in
             Self.load(cluster, at: machine, while: isOn)
         }
     }
@@ -88,14 +88,14 @@ import Testing
         let cluster = Cluster.withTable("music", plan)
         let leader = try #require(cluster.leader(of: "music", partition: 0))
         let late = (leader + 1) % 3
-        cluster.crash(late)
+        cluster.crashNode(late)
         for number in 0..<40 { cluster.insist(Self.put("k\(number)", padding: 256), of: leader) }
         cluster.setLatency(from: leader, to: late, .milliseconds(10))
         var isLoaded = true
         Self.load(cluster, at: leader) { isLoaded }
-        cluster.start(late)
+        cluster.startNode(late)
         cluster.run(for: .seconds(3))
-        func view(_ machine: Int) throws -> GroupView {
+        func view(_ machine: Int) throws -> RaftReplicaView {
             let views = cluster.machines[machine].process?.loop.node.reporter.groupViews ?? []
             return try #require(views.first { $0.id != .catalog })
         }
@@ -124,7 +124,7 @@ import Testing
 
     @Test("a node that does not answer is not tried twice in a row") func frozenLeader() throws {
         let cluster = Self.twoRegions(1, partitions: 16)
-        cluster.pause(3)
+        cluster.pauseNode(3)
         cluster.run(for: .seconds(2))
         for number in 0..<64 { cluster.insist(Self.put("k\(number)"), of: 0) }
         let took = cluster.run(within: .seconds(7), every: .milliseconds(50)) {
@@ -152,7 +152,7 @@ import Testing
     func tombstones() {
         let cluster = Self.twoRegions(1, nodes: 1) {
             // Whatever is deleted was deleted long ago.
-            $0.exactClockZero? += 2 * LongTimeout.tombstoneAge.span
+            $0.exactClockZero? += 2 * ScalableTimeout.tombstoneAge.span
         }
         var isLoaded = true
         Self.load(cluster, at: 0) { isLoaded }
@@ -160,10 +160,10 @@ import Testing
         cluster.cut([0], from: [1])
         cluster.insist(Requests.delete("music", Requests.key("song")), of: 0)
         cluster.run(for: .milliseconds(1_200))
-        #expect(cluster.tombstones(of: "music", on: 0) == 1)
+        #expect(cluster.tombstoneCount(of: "music", on: 0) == 1)
         cluster.healAll()
         cluster.run(for: .seconds(4))
-        #expect(cluster.tombstones(of: "music", on: 0) == 0)
+        #expect(cluster.tombstoneCount(of: "music", on: 0) == 0)
         isLoaded = false
         #expect(cluster.violations == [])
     }

@@ -28,17 +28,17 @@ final class Nemesis {
             for other in self.machines {
                 self.cluster.setLatency(from: machine, to: other, nil)
             }
-            self.cluster.resume(machine)
-            if !self.cluster.machines[machine].isAlive { self.cluster.start(machine) }
+            self.cluster.resumeNode(machine)
+            if !self.cluster.machines[machine].isAlive { self.cluster.startNode(machine) }
         }
     }
 
     private func any() -> Int {
-        self.machines.lowerBound + Int(self.random.below(UInt64(self.machines.count)))
+        self.machines.lowerBound + Int(self.random.next(below: UInt64(self.machines.count)))
     }
 
     private func next() {
-        self.cluster.after(.milliseconds(50) + self.random.below(.milliseconds(900))) {
+        self.cluster.schedule(after: .milliseconds(50) + self.random.next(below: .milliseconds(900))) {
             guard self.isRunning else { return }
             self.fault()
             self.next()
@@ -47,39 +47,39 @@ final class Nemesis {
 
     private func fault() {
         let one = self.any()
-        let span = Nanoseconds.milliseconds(20) + self.random.below(.milliseconds(2_000))
+        let span = Nanoseconds.milliseconds(20) + self.random.next(below: .milliseconds(2_000))
         self.faults += 1
-        switch self.random.below(6) {
+        switch self.random.next(below: 6) {
         case 0:
-            self.cluster.crash(one)
+            self.cluster.crashNode(one)
             self.later(span) {
-                if !self.cluster.machines[one].isAlive { self.cluster.start(one) }
+                if !self.cluster.machines[one].isAlive { self.cluster.startNode(one) }
             }
         case 1:
-            self.cluster.pause(one)
-            self.later(span) { self.cluster.resume(one) }
+            self.cluster.pauseNode(one)
+            self.later(span) { self.cluster.resumeNode(one) }
         case 2:
             self.cluster.isolate(one)
             self.later(span) { self.cluster.healAll() }
         case 3:
             let other = self.any()
             guard one != other else { return }
-            self.cluster.cut(from: one, to: other)
-            self.later(span) { self.cluster.heal(from: one, to: other) }
+            self.cluster.cutLink(from: one, to: other)
+            self.later(span) { self.cluster.healLink(from: one, to: other) }
         case 4:
             let other = self.any()
             guard one != other else { return }
-            self.cluster.setLatency(from: one, to: other, self.random.below(.milliseconds(250)))
+            self.cluster.setLatency(from: one, to: other, self.random.next(below: .milliseconds(250)))
             self.later(span) { self.cluster.setLatency(from: one, to: other, nil) }
         default:
             let other = self.any()
             guard one != other else { return }
-            self.cluster.breakStream(one, other)
+            self.cluster.breakConnection(from: one, to: other)
         }
     }
 
     private func later(_ span: Nanoseconds, _ end: @escaping () -> Void) {
-        self.cluster.after(span) { if self.isRunning { end() } }
+        self.cluster.schedule(after: span) { if self.isRunning { end() } }
     }
 }
 

@@ -18,7 +18,7 @@ extension Cluster {
         var seed: UInt64
         var regions = 1
         var nodesPerRegion = 3
-        var spares: [ClusterPlan.Spare] = []
+        var spares: [ClusterPlan.SpareNode] = []
         var replicationFactor = 3
         var partitionsPerTable = 4
         /// One way between nodes of a region, and between regions; chance adds up to half of it.
@@ -39,11 +39,11 @@ extension Cluster {
             near: LinkSettings(latency: plan.near, jitter: plan.near / 2),
             far: LinkSettings(latency: plan.far, jitter: plan.far / 2)
         )
-        for spare in plan.spares { _ = product.add(spare) }
+        for spare in plan.spares { _ = product.addSpareNode(spare) }
         product.replicationFactor = plan.replicationFactor
         product.partitionsPerTable = plan.partitionsPerTable
         product.replicationDelay = plan.replicationDelay
-        product.streams = .bytes
+        product.transport = .bytes
         product.turnMax = .microseconds(60)
         self.init(product, seed: plan.seed, adjust: plan.tune)
     }
@@ -77,7 +77,7 @@ extension Cluster {
     func insist(_ operation: Operation, of machine: Int) -> Outcome {
         var last = Outcome.lost
         for _ in 0..<40 {
-            last = self.send(operation, of: machine)
+            last = self.send(operation, toNode: machine)
             if last.isSuccess { return last }
             self.run(for: .milliseconds(100))
         }
@@ -92,8 +92,8 @@ extension Cluster {
         let right = Array(right)
         for one in left {
             for other in right where one != other {
-                self.cut(from: one, to: other)
-                self.cut(from: other, to: one)
+                self.cutLink(from: one, to: other)
+                self.cutLink(from: other, to: one)
             }
         }
     }
@@ -102,7 +102,7 @@ extension Cluster {
 
     func healAll() {
         for from in self.machines.indices {
-            for to in self.machines.indices where from != to { self.heal(from: from, to: to) }
+            for to in self.machines.indices where from != to { self.healLink(from: from, to: to) }
         }
     }
 

@@ -61,8 +61,8 @@ import Testing
         var random = SplitMix64(seed: seed)
         var accepted = 0
         for _ in 0..<count {
-            var bytes = samples[Int(random.below(UInt64(samples.count)))]
-            for _ in 0...random.below(3) { Self.mutate(&bytes, &random) }
+            var bytes = samples[Int(random.next(below: UInt64(samples.count)))]
+            for _ in 0...random.next(below: 3) { Self.mutate(&bytes, &random) }
             guard let again = try? recode(bytes) else { continue }
             accepted += 1
             #expect((try? recode(again)) == again, "seed \(seed): \(bytes)")
@@ -72,11 +72,11 @@ import Testing
 
     static func mutate(_ bytes: inout [UInt8], _ random: inout SplitMix64) {
         guard !bytes.isEmpty else { return }
-        let place = Int(random.below(UInt64(bytes.count)))
-        switch random.below(6) {
+        let place = Int(random.next(below: UInt64(bytes.count)))
+        switch random.next(below: 6) {
         case 0: bytes[place] = UInt8(truncatingIfNeeded: random.next())
-        case 1: bytes[place] ^= 1 << UInt8(random.below(8))
-        case 2: bytes[place] = [0, 1, 0x7F, 0x80, 0xFF][Int(random.below(5))]
+        case 1: bytes[place] ^= 1 << UInt8(random.next(below: 8))
+        case 2: bytes[place] = [0, 1, 0x7F, 0x80, 0xFF][Int(random.next(below: 5))]
         case 3: bytes.removeSubrange(place...)
         case 4: bytes.insert(UInt8(truncatingIfNeeded: random.next()), at: place)
         default:

@@ -23,9 +23,9 @@ import Testing
             catalog,
             CatalogReconciler(
                 region: RegionID(1),
-                former: [],
+                formerRegions: [],
                 delay: 0,
-                streamsKeptFor: .seconds(86_400)
+                streamRetention: .seconds(86_400)
             ),
             Self.layout,
             partitionsPerTable: 4,
@@ -36,7 +36,7 @@ import Testing
 
     private func rejection(_ plane: ControlPlane, _ operation: TableOperation) -> String? {
         do throws(ServiceError) {
-            _ = try plane.decide(operation)
+            _ = try plane.planOperation(operation)
             return nil
         } catch {
             return error.message
@@ -45,7 +45,7 @@ import Testing
 
     @Test("a change names the version of the table that it was made of") func versions() throws {
         let plane = Self.plane(.active)
-        let decision = try plane.decide(.delete("music"))
+        let decision = try plane.planOperation(.delete("music"))
         guard case .propose(.changeTable(let next), table: "music", response: nil) = decision else {
             return #expect(Bool(false), "\(decision)")
         }
@@ -76,7 +76,7 @@ import Testing
             var there = record
             there.settings.isDeletionProtected = true
             let time = WallTime(nanoseconds: 9)
-            there = there.timestamped(asChangeOf: record, by: RegionID(0), at: time)
+            there = there.timestampingChanges(from: record, by: RegionID(0), at: time)
             record = record.merged(with: there.shared)
         }
         #expect(rejection(plane, .update(removal))?.contains("protected") == true)
@@ -89,8 +89,8 @@ import Testing
 
     @Test("both hold of the last replica, too", arguments: [ReplicaStatus.creating, .deleting])
     func lastReplica(status: ReplicaStatus) throws {
-        let plane = Self.plane(status) { $0.global?.remove(RegionID(0)) }
-        guard case .describe(let table) = try plane.decide(.describe("music")) else {
+        let plane = Self.plane(status) { $0.global?.removeRegion(RegionID(0)) }
+        guard case .describe(let table) = try plane.planOperation(.describe("music")) else {
             throw TestFailure()
         }
         #expect(
@@ -116,7 +116,7 @@ import Testing
             }
         }
         let change = TableOptionOperation.changeKinesis(.enable(nil), table: "music", stream: "30")
-        guard case .propose(.changeTable(let next), _, _) = try plane.decide(.option(change)) else {
+        guard case .propose(.changeTable(let next), _, _) = try plane.planOperation(.option(change)) else {
             throw TestFailure()
         }
         #expect(next.options.kinesis.map(\.stream) == (11...30).map { "\($0)" })

@@ -58,7 +58,7 @@ import Testing
     @Test("whatever still waits for a leader hears that it is not found") func waiting() throws {
         let cluster = self.cluster(partitions: 1)
         let (table, leader, catalog) = try self.tableLedElsewhere(cluster)
-        cluster.crash(leader)
+        cluster.crashNode(leader)
         // Nobody takes its place.
         cluster.filter = { message, _, _ in
             if case .raft(let id, _, _, .requestVote) = message { id == .catalog } else { true }
@@ -67,7 +67,7 @@ import Testing
         let requests = self.requests(table)
         var outcomes: [Int: Outcome] = [:]
         for (place, request) in requests.enumerated() {
-            cluster.send(request, of: catalog) { outcomes[place] = $0 }
+            cluster.send(request, toNode: catalog) { outcomes[place] = $0 }
         }
         cluster.run(for: .milliseconds(20))
         #expect(outcomes.isEmpty)
@@ -91,7 +91,7 @@ import Testing
         var request = ScanRequest(table: "music")
         request.consistentRead = true
         var outcome: Outcome?
-        cluster.send(.scan(request), of: catalog) { outcome = $0 }
+        cluster.send(.scan(request), toNode: catalog) { outcome = $0 }
         cluster.run(for: .milliseconds(10))
         cluster.insist(.table(.delete("music")), of: catalog)
         #expect(outcome == nil)
@@ -109,7 +109,7 @@ import Testing
         cluster.setLatency(from: asked, to: leader, .milliseconds(100))
         var errors: [ServiceError?] = []
         for request in self.requests(table) where !request.isRead {
-            cluster.send(request, of: asked) { errors.append($0.error) }
+            cluster.send(request, toNode: asked) { errors.append($0.error) }
         }
         cluster.insist(.table(.delete(table)), of: catalog)
         _ = cluster.run(within: .seconds(10)) { cluster.waitingCount == 0 }
@@ -148,7 +148,7 @@ import Testing
             }
         }
         var outcome: Outcome?
-        cluster.send(request, of: coordinator) { outcome = $0 }
+        cluster.send(request, toNode: coordinator) { outcome = $0 }
         cluster.run(for: .milliseconds(100))
         cluster.insist(
             .table(.delete("music")),
@@ -175,7 +175,7 @@ import Testing
             }
         }
         var outcome: Outcome?
-        cluster.send(request, of: coordinator) { outcome = $0 }
+        cluster.send(request, toNode: coordinator) { outcome = $0 }
         cluster.run(for: .milliseconds(100))
         let catalog = try #require(cluster.catalogLeader(knownTo: 0))
         cluster.insist(.table(.delete("films")), of: catalog)
@@ -193,7 +193,7 @@ import Testing
             if case .workDone(_, .transaction(.committed)) = message { false } else { true }
         }
         var outcome: Outcome?
-        cluster.send(request, of: coordinator) { outcome = $0 }
+        cluster.send(request, toNode: coordinator) { outcome = $0 }
         // The other partition asks the home, and writes its part.
         cluster.run(for: .seconds(4))
         #expect(value() == 1 && outcome == nil)
@@ -219,17 +219,17 @@ import Testing
         self.make(table, cluster, at: catalog)
         cluster.insist(Requests.put(table, Requests.item("b", value: 2)), of: catalog)
         for round in 0..<2 {
-            let read = cluster.send(Requests.get(table, Requests.key("a")), of: leader)
+            let read = cluster.send(Requests.get(table, Requests.key("a")), toNode: leader)
             #expect(read.item == nil, "round \(round)")
             let item = Requests.item("c", value: round)
-            if cluster.send(Requests.put(table, item), of: leader).isSuccess {
+            if cluster.send(Requests.put(table, item), toNode: leader).isSuccess {
                 let found = cluster.insist(Requests.get(table, Requests.key("c")), of: catalog)
                 #expect(found.item == item, "round \(round)")
             }
             guard round == 0 else { break }
             // Nor when it has forgotten what it was told.
-            cluster.crash(leader)
-            cluster.start(leader)
+            cluster.crashNode(leader)
+            cluster.startNode(leader)
             cluster.run(for: .seconds(7))
         }
         cluster.healAll()
@@ -253,7 +253,7 @@ import Testing
         cluster.run(for: .milliseconds(5))
         cluster.setLatency(from: catalog, to: late, .milliseconds(300))
         let took = cluster.run(within: .seconds(5)) {
-            cluster.send(.table(.describe("music")), of: catalog).table?.globals[0].status == .active
+            cluster.send(.table(.describe("music")), toNode: catalog).table?.globals[0].status == .active
         }
         #expect(took != nil)
         var scan = ScanRequest(table: "music")
@@ -262,10 +262,10 @@ import Testing
         query.index = scan.index
         query.bindings.values = [.init(placeholder: Array(":g".utf8), value: "a")]
         for request in [DynamoAPI.Operation.scan(scan), .query(query)] {
-            cluster.send(request, of: late) { #expect($0.error == nil) }
+            cluster.send(request, toNode: late) { #expect($0.error == nil) }
         }
         #expect(cluster.run(within: .seconds(10)) { cluster.waitingCount == 0 } != nil)
         scan.index = "other"
-        #expect(cluster.send(.scan(scan), of: late).error?.kind == .validation)
+        #expect(cluster.send(.scan(scan), toNode: late).error?.kind == .validation)
     }
 }

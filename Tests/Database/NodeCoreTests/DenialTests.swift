@@ -11,15 +11,15 @@ import Testing
         var plan = Cluster.Plan(seed: seed)
         plan.regions = regions
         plan.partitionsPerTable = 2
-        plan.tune = { $0.time = TimeScale(factor: 7_200)! }
+        plan.tune = { $0.timeScale = TimeScale(factor: 7_200)! }
         let cluster = Cluster.withTable("music", plan)
         cluster.spread("music", to: 1..<regions)
         cluster.run(for: .seconds(1))
         return cluster
     }
 
-    private static func deny(_ tables: DeniedTables, _ cluster: Cluster, in region: Int = 1) {
-        for node in 3 * region..<3 * region + 3 { cluster.deliver(.deny(tables), to: node) }
+    private static func deny(_ tables: ReplicationDeniedTables, _ cluster: Cluster, in region: Int = 1) {
+        for node in 3 * region..<3 * region + 3 { cluster.deliverEvent(.deny(tables), to: node) }
     }
 
     /// The ranks of the table's regions, as each region has them.
@@ -41,7 +41,7 @@ import Testing
         for seed in Seeds.first(2) {
             let cluster = Self.sharing(seed)
             // Only region 0 gets this from it.
-            _ = cluster.inject(.pauseReplication(from: 1, to: 2))
+            _ = cluster.injectFault(.pauseReplication(from: 1, to: 2))
             Self.write("before", cluster, in: 1)
             Self.deny(.all, cluster)
             cluster.run(for: .milliseconds(9_800))
@@ -76,8 +76,8 @@ import Testing
         let cluster = Self.sharing(1, regions: 2)
         Self.deny(.all, cluster)
         cluster.run(for: .seconds(3))
-        for node in 3..<6 { cluster.crash(node) }
-        for node in 3..<6 { cluster.start(node) }
+        for node in 3..<6 { cluster.crashNode(node) }
+        for node in 3..<6 { cluster.startNode(node) }
         cluster.run(for: .seconds(5))
         Self.deny(.all, cluster)
         cluster.run(for: .seconds(4))
@@ -104,8 +104,8 @@ import Testing
     @Test("a scale shortens hours and days, and nothing else") func scale() throws {
         let time = try #require(TimeScale("×1000"))
         #expect(time == TimeScale("x1000") && TimeScale("x0") == nil && TimeScale("x1.5") == nil)
-        #expect(time.span(of: .denial) == .seconds(72))
-        #expect(time.span(written: .seconds(3_599)) == .seconds(3_599))
-        #expect(time.span(written: .seconds(3_600)) == .milliseconds(3_600))
+        #expect(time.scaledDuration(of: .denial) == .seconds(72))
+        #expect(time.scaledDuration(ofUserValue: .seconds(3_599)) == .seconds(3_599))
+        #expect(time.scaledDuration(ofUserValue: .seconds(3_600)) == .milliseconds(3_600))
     }
 }

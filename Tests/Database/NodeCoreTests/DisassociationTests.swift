@@ -57,28 +57,28 @@ struct DisassociationTests {
         let cluster = Self.sharing()
         let shown = (0..<3).map { Self.described(cluster, in: $0)?.isDisassociationProtected }
         #expect(shown == [true, false, true])
-        let protected = cluster.send(Self.start(0, cluster), of: 0).error
+        let protected = cluster.send(Self.start(0, cluster), toNode: 0).error
         #expect(protected?.message.contains("protected against disassociation") == true)
-        let foreign = cluster.send(Self.start(1, cluster), of: 0).error
+        let foreign = cluster.send(Self.start(1, cluster), toNode: 0).error
         #expect(foreign?.message.hasPrefix("Only the local replica") == true)
     }
 
     @Test("it waits for a region that lacks its writes, across a restart") func waits() {
         let cluster = Self.sharing()
-        let pause = cluster.inject(.pauseReplication(from: 1, to: 2))
+        let pause = cluster.injectFault(.pauseReplication(from: 1, to: 2))
         Self.write("before", cluster, in: 1)
-        #expect(cluster.send(Self.start(1, cluster), of: 3).table?.status == .updating)
+        #expect(cluster.send(Self.start(1, cluster), toNode: 3).table?.status == .updating)
         cluster.run(for: .seconds(3))
-        for node in 3..<6 { cluster.crash(node) }
-        for node in 3..<6 { cluster.start(node) }
+        for node in 3..<6 { cluster.crashNode(node) }
+        for node in 3..<6 { cluster.startNode(node) }
         cluster.run(for: .seconds(3))
         #expect(
             Self.described(cluster, in: 0)?.replicas.map(\.status) == [.active, .updating, .active]
         )
         for refused in [Requests.removeReplica("music", 1), .table(.delete("music"))] {
-            #expect(cluster.send(refused, of: 0).error?.kind == .resourceInUse)
+            #expect(cluster.send(refused, toNode: 0).error?.kind == .resourceInUse)
         }
-        cluster.heal(pause)
+        cluster.healFault(pause)
         #expect(Self.reaches([[0, 2], [1], [0, 2]], cluster))
         Self.write("remaining", cluster, in: 0)
         Self.write("alone", cluster, in: 1)
@@ -94,13 +94,13 @@ struct DisassociationTests {
 
     @Test("the others exchange a write after the boundary that only one received") func repair() {
         let cluster = Self.sharing()
-        let early = cluster.inject(.pauseReplication(from: 1, to: 0))
+        let early = cluster.injectFault(.pauseReplication(from: 1, to: 0))
         Self.write("before", cluster, in: 1)
         cluster.insist(Self.start(1, cluster), of: 3)
         cluster.run(for: .seconds(3))
-        _ = cluster.inject(.pauseReplication(from: 1, to: 2))
+        _ = cluster.injectFault(.pauseReplication(from: 1, to: 2))
         Self.write("late", cluster, in: 1)
-        cluster.heal(early)
+        cluster.healFault(early)
         #expect(Self.reaches([[0, 2], [1], [0, 2]], cluster))
         cluster.run(for: .seconds(2))
         #expect(Self.holders("late", cluster) == [0, 1, 2])
@@ -112,7 +112,7 @@ struct DisassociationTests {
         cluster.cut(0..<3, from: 3..<6)
         for region in leaving {
             Self.write("from \(region)", cluster, in: region)
-            #expect(cluster.send(Self.start(region, cluster), of: 3 * region).isSuccess)
+            #expect(cluster.send(Self.start(region, cluster), toNode: 3 * region).isSuccess)
         }
         cluster.run(for: .seconds(2))
         #expect(Self.described(cluster, in: 0)?.status == .updating)
@@ -123,7 +123,7 @@ struct DisassociationTests {
         if leaving == [0] { #expect(Self.holders("from 0", cluster) == [0, 1]) }
         #expect((0..<2).allSatisfy { Self.described(cluster, in: $0)?.status == .active })
         // The name is taken until the standalone table is deleted.
-        #expect(cluster.send(Requests.addReplica("music", 0), of: 3).error?.kind == .validation)
+        #expect(cluster.send(Requests.addReplica("music", 0), toNode: 3).error?.kind == .validation)
         cluster.insist(.table(.delete("music")), of: 0)
         cluster.insist(Requests.addReplica("music", 0), of: 3)
         #expect(Self.reaches([[0, 1], [0, 1]], cluster))
@@ -141,7 +141,7 @@ struct DisassociationTests {
         cluster.cut(3..<6, from: [0, 1, 2, 6, 7, 8])
         cluster.insist(Self.start(1, cluster), of: 3)
         cluster.run(for: .milliseconds(100))
-        #expect(cluster.send(Requests.removeReplica("music", 1), of: 0).isSuccess)
+        #expect(cluster.send(Requests.removeReplica("music", 1), toNode: 0).isSuccess)
         cluster.healAll()
         #expect(Self.reaches([[0, 2], [1], [0, 2]], cluster))
         #expect(Self.holders("kept", cluster) == [0, 1, 2])
@@ -164,14 +164,14 @@ struct DisassociationTests {
 
     @Test("a lost permission rolls it back, and blocks the next attempt") func rollback() {
         let cluster = Self.sharing(regions: 2)
-        _ = cluster.inject(.pauseReplication(from: 1, to: 0))
+        _ = cluster.injectFault(.pauseReplication(from: 1, to: 0))
         Self.write("pending", cluster, in: 1)
         cluster.insist(Self.start(1, cluster), of: 3)
-        for node in 0..<3 { cluster.deliver(.deny(.all), to: node) }
+        for node in 0..<3 { cluster.deliverEvent(.deny(.all), to: node) }
         cluster.run(for: .seconds(3))
         let table = Self.described(cluster, in: 1)
         #expect(table?.status == .active && table?.replicas.count == 2)
-        let error = cluster.send(Self.start(1, cluster), of: 3).error
+        let error = cluster.send(Self.start(1, cluster), toNode: 3).error
         #expect(error?.message.contains("lacks its replication permission") == true)
     }
 
@@ -188,6 +188,6 @@ struct DisassociationTests {
             samples.append(command.encoded)
         }
         let golden = GoldenBytes("disassociation-commands")
-        #expect(try golden.differences(samples, from: Formats.recordSections) == [])
+        #expect(try golden.differences(samples, from: FormatVersions.recordSections) == [])
     }
 }

@@ -53,7 +53,7 @@ import Testing
         for value in 1...60 {
             let put = Requests.put("music", Requests.item("song", 1, value: value))
             cluster.insist(put, of: value % 3)
-            let read = cluster.send(way.operation, of: (value + 1 + value / 3 % 2) % 3)
+            let read = cluster.send(way.operation, toNode: (value + 1 + value / 3 % 2) % 3)
             #expect(read.isSuccess, "\(read)")
             if read.values != [value] { stale += 1 }
         }
@@ -78,11 +78,11 @@ import Testing
         }
         let node = (try #require(cluster.leader(of: "music", partition: 0)) + 1) % 3
         cluster.loseDisk(node)
-        cluster.start(node)
+        cluster.startNode(node)
         var seen: Set<Int?> = []
         let took = cluster.run(within: .seconds(10)) {
             let get = Requests.get("music", Requests.key("song"), isConsistent: false)
-            cluster.send(get, of: node) { if $0.isSuccess { seen.insert($0.item?.value) } }
+            cluster.send(get, toNode: node) { if $0.isSuccess { seen.insert($0.item?.value) } }
             return cluster.isFullyReplicated(0)
         }
         #expect(took != nil && seen == [60])

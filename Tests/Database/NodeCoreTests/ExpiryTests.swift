@@ -45,7 +45,7 @@ import Testing
         )
         cluster.insist(.table(.option(expiry)), of: 0)
         let item = Requests.item("a", 1, value: 1)
-            .setting(Array("e".utf8), .number(DecimalNumber(1_699_000_000)))
+            .settingAttribute(Array("e".utf8), to: .number(DecimalNumber(1_699_000_000)))
         cluster.insist(Requests.put("music", item), of: 0)
         let isThere = cluster.run(within: .seconds(1)) {
             (0..<3).allSatisfy { cluster.held(of: "music", at: $0) == 1 }

@@ -44,7 +44,7 @@ import Testing
             return false
         }
         let get = Requests.get("music", Requests.key("a"))
-        let read = cluster.send(get, of: (leader + 1) % 3, timeout: .milliseconds(500))
+        let read = cluster.send(get, toNode: (leader + 1) % 3, timeout: .milliseconds(500))
         #expect(lost == 1)
         #expect(read.item?.value == 1, "\(read)")
     }
@@ -56,11 +56,11 @@ import Testing
             let cluster = self.cluster(seed)
             let clients = self.counters(cluster)
             let leader = try #require(cluster.leader(of: "music", partition: 0))
-            cluster.crash(leader)
+            cluster.crashNode(leader)
             let gap = self.gap(cluster, clients)
             #expect(gap ?? .max < .milliseconds(1_200), "SEED=\(seed)")
             cluster.run(for: .seconds(1))
-            cluster.start(leader)
+            cluster.startNode(leader)
             cluster.run(for: .seconds(7))
             clients.stop()
             cluster.run(for: .seconds(1))
@@ -86,7 +86,7 @@ import Testing
             cluster.insist(Requests.put("music", Requests.item("song", value: 0)), of: 0)
             cluster.run(for: .seconds(1))
             let leader = try #require(cluster.leader(of: "music", partition: 0, region: 1))
-            cluster.after(.milliseconds(100)) { cluster.crash(leader) }
+            cluster.schedule(after: .milliseconds(100)) { cluster.crashNode(leader) }
             // The first is on its way to the leader when that dies, the last comes to another one.
             cluster.run(for: .milliseconds(80 + 60 * (seed - 1)))
             cluster.insist(Requests.put("music", Requests.item("song", value: 1)), of: 0)
@@ -113,17 +113,17 @@ import Testing
             cluster.setLatency(from: other, to: leader, .milliseconds(200))
             for number in 0..<20 {
                 let item = Requests.item("late-\(number)", value: 1)
-                cluster.send(Requests.put("music", item), of: asked) { _ in }
+                cluster.send(Requests.put("music", item), toNode: asked) { _ in }
             }
             cluster.run(for: .milliseconds(3))
-            cluster.crash(asked)
+            cluster.crashNode(asked)
             cluster.setLatency(from: leader, to: asked, nil)
             cluster.setLatency(from: asked, to: leader, .milliseconds(60))
-            cluster.start(asked)
+            cluster.startNode(asked)
             var values: [Int?] = []
             for number in 0..<20 {
                 let get = Requests.get("music", Requests.key("there-\(number)"))
-                cluster.send(get, of: asked) { outcome in
+                cluster.send(get, toNode: asked) { outcome in
                     values.append(outcome.item?.value)
                     #expect(outcome.item?.value == number, "SEED=\(seed): \(outcome)")
                 }
@@ -143,12 +143,12 @@ import Testing
         cluster.spread("music", to: 1..<2)
         cluster.run(for: .seconds(2))
         for machine in cluster.machines {
-            cluster.deliver(.pauseReplication(to: [RegionID(1)]), to: machine.index)
+            cluster.deliverEvent(.pauseReplication(to: [RegionID(1)]), to: machine.index)
         }
         cluster.insist(Requests.put("music", Requests.item("held", value: 1)), of: 0)
         let written = cluster.now
         cluster.run(for: .seconds(3))
-        cluster.crash(try #require(cluster.leader(of: "music", partition: 0)))
+        cluster.crashNode(try #require(cluster.leader(of: "music", partition: 0)))
         let leader = cluster.run(within: .seconds(5)) {
             cluster.leader(of: "music", partition: 0) != nil
         }
@@ -167,10 +167,10 @@ import Testing
             let cluster = self.cluster(seed)
             let clients = self.counters(cluster)
             let leader = try #require(cluster.leader(of: "music", partition: 0))
-            cluster.pause(leader)
-            let span = 300 + cluster.random.below(3_000)
+            cluster.pauseNode(leader)
+            let span = 300 + cluster.random.next(below: 3_000)
             cluster.run(for: .milliseconds(span))
-            cluster.resume(leader)
+            cluster.resumeNode(leader)
             #expect(self.gap(cluster, clients) != nil, "SEED=\(seed)")
             cluster.run(for: .seconds(2))
             clients.stop()
@@ -219,14 +219,14 @@ import Testing
             let cluster = self.cluster(seed)
             let leader = try #require(cluster.leader(of: "music", partition: 0))
             let follower = (leader + 1) % 3
-            cluster.pause(follower)
-            cluster.run(for: .milliseconds(100 + cluster.random.below(2_000)))
+            cluster.pauseNode(follower)
+            cluster.run(for: .milliseconds(100 + cluster.random.next(below: 2_000)))
             for number in 0..<5 {
                 let item = Requests.item("item-\(number)", value: number)
                 cluster.insist(Requests.put("music", item), of: leader)
             }
-            cluster.run(for: .milliseconds(cluster.random.below(1_000)))
-            cluster.resume(follower)
+            cluster.run(for: .milliseconds(cluster.random.next(below: 1_000)))
+            cluster.resumeNode(follower)
             cluster.run(for: .seconds(2))
             #expect(cluster.hasConverged(on: "music", in: 0..<1), "SEED=\(seed)")
             #expect(cluster.violations == [])
@@ -242,10 +242,10 @@ import Testing
             let deleting = DeletingClients(cluster, "music", targets: Array(0..<5))
             deleting.start(2)
             for _ in 0..<3 {
-                cluster.run(for: .milliseconds(200 + cluster.random.below(400)))
-                for machine in 0..<5 { cluster.crash(machine) }
-                cluster.run(for: .milliseconds(cluster.random.below(500)))
-                for machine in 0..<5 { cluster.start(machine) }
+                cluster.run(for: .milliseconds(200 + cluster.random.next(below: 400)))
+                for machine in 0..<5 { cluster.crashNode(machine) }
+                cluster.run(for: .milliseconds(cluster.random.next(below: 500)))
+                for machine in 0..<5 { cluster.startNode(machine) }
                 #expect(self.gap(cluster, clients) ?? .max < .seconds(4), "SEED=\(seed)")
             }
             clients.stop()
@@ -262,11 +262,11 @@ import Testing
     func startedTogether(isKnown: Bool) {
         let cluster = self.cluster(1)
         cluster.run(for: .seconds(1))
-        for machine in 0..<3 { cluster.crash(machine) }
+        for machine in 0..<3 { cluster.crashNode(machine) }
         cluster.run(for: .milliseconds(100))
         for machine in 0..<3 {
-            cluster.start(machine)
-            if isKnown { cluster.deliver(.startedTogether, to: machine) }
+            cluster.startNode(machine)
+            if isKnown { cluster.deliverEvent(.startedTogether, to: machine) }
         }
         cluster.run(for: .milliseconds(400))
         #expect(cluster.leaders(of: "music", in: 0).count == (isKnown ? 1 : 0))
@@ -280,16 +280,16 @@ import Testing
             let cluster = self.cluster(seed)
             for from in 0..<3 {
                 for to in 0..<3 where from != to {
-                    cluster.setLatency(from: from, to: to, cluster.random.below(.milliseconds(180)))
+                    cluster.setLatency(from: from, to: to, cluster.random.next(below: .milliseconds(180)))
                 }
             }
             let clients = self.counters(cluster)
             for _ in 0..<4 {
-                cluster.run(for: .milliseconds(500 + cluster.random.below(500)))
+                cluster.run(for: .milliseconds(500 + cluster.random.next(below: 500)))
                 guard let leader = cluster.leader(of: "music", partition: 0) else { continue }
-                cluster.pause(leader)
-                cluster.run(for: .milliseconds(650 + cluster.random.below(700)))
-                cluster.resume(leader)
+                cluster.pauseNode(leader)
+                cluster.run(for: .milliseconds(650 + cluster.random.next(below: 700)))
+                cluster.resumeNode(leader)
                 cluster.run(for: .seconds(1))
             }
             clients.stop()
@@ -314,13 +314,13 @@ import Testing
                 // Word to the leader is slow; the others take their time among themselves.
                 let others = (0..<3).filter { $0 != leader }
                 for other in others { cluster.setLatency(from: other, to: leader, .milliseconds(170)) }
-                let near = .milliseconds(5) + cluster.random.below(.milliseconds(30))
+                let near = .milliseconds(5) + cluster.random.next(below: .milliseconds(30))
                 cluster.setLatency(from: others[0], to: others[1], near)
                 cluster.setLatency(from: others[1], to: others[0], near)
                 cluster.run(for: .milliseconds(500))
-                cluster.pause(leader)
-                cluster.run(for: .milliseconds(700) + cluster.random.below(.milliseconds(70)))
-                cluster.resume(leader)
+                cluster.pauseNode(leader)
+                cluster.run(for: .milliseconds(700) + cluster.random.next(below: .milliseconds(70)))
+                cluster.resumeNode(leader)
                 cluster.run(for: .milliseconds(700))
                 for from in 0..<3 {
                     for to in 0..<3 { cluster.setLatency(from: from, to: to, nil) }
@@ -341,7 +341,7 @@ import Testing
         cluster.isolate(2)
         cluster.run(for: .seconds(2))
         var outcome: Outcome?
-        cluster.send(Requests.get("nothing", Requests.key("a")), of: 2) { outcome = $0 }
+        cluster.send(Requests.get("nothing", Requests.key("a")), toNode: 2) { outcome = $0 }
         cluster.run(for: .seconds(10))
         #expect(outcome?.error != nil)
         #expect(cluster.violations == [])
@@ -359,8 +359,8 @@ import Testing
             let members = (0..<5).filter {
                 cluster.machines[$0].process?.loop.node.reporter.digests(of: "music")?.isEmpty == false
             }
-            for machine in members.dropFirst() { cluster.crash(machine) }
-            cluster.run(for: .milliseconds(cluster.random.below(1_500)))
+            for machine in members.dropFirst() { cluster.crashNode(machine) }
+            cluster.run(for: .milliseconds(cluster.random.next(below: 1_500)))
             var share = BatchGetTable(table: "music", keys: [Requests.key("a")])
             let weak = BatchGetItemRequest(tables: [share])
             share.consistentRead = true
@@ -379,11 +379,11 @@ import Testing
                     .batchGetItem(BatchGetItemRequest(tables: [share])),
                     .batchWriteItem(batch), .scan(scan),
                 ] {
-                    cluster.send(operation, of: machine) { _ in responses += 1 }
+                    cluster.send(operation, toNode: machine) { _ in responses += 1 }
                 }
                 let get = Requests.get("music", Requests.key("a"), isConsistent: false)
                 for operation in [get, .batchGetItem(weak)] {
-                    cluster.send(operation, of: machine) { outcome in
+                    cluster.send(operation, toNode: machine) { outcome in
                         responses += 1
                         if outcome.isSuccess { successes += 1 }
                     }
@@ -402,10 +402,10 @@ import Testing
             let cluster = self.cluster(seed)
             let leader = try #require(cluster.leader(of: "music", partition: 0))
             cluster.insist(Requests.put("music", Requests.item("a", value: 1)), of: 0)
-            cluster.pause(leader)
+            cluster.pauseNode(leader)
             var outcome: Outcome?
             let asked = (leader + 1) % 3
-            cluster.send(Requests.get("music", Requests.key("a")), of: asked) { outcome = $0 }
+            cluster.send(Requests.get("music", Requests.key("a")), toNode: asked) { outcome = $0 }
             let took = cluster.run(within: .seconds(3)) { outcome != nil }
             #expect(took != nil, "SEED=\(seed)")
             #expect(outcome?.item?.value == 1, "SEED=\(seed)")

@@ -4,7 +4,7 @@ import Testing
 
 @Suite("Streams between nodes: hello and frames") struct FrameTests {
     static let clusterKey: UInt64 = 0x0123_4567_89AB_CDEF
-    static let hello = FrameFormat.hello(from: NodeID(258), clusterKey: Self.clusterKey)
+    static let hello = FrameFormat.encodeHello(from: NodeID(258), clusterKey: Self.clusterKey)
 
     /// What a stream yields, however its bytes arrive.
     struct Reading: Equatable {
@@ -14,12 +14,12 @@ import Testing
 
         init(_ pieces: [ArraySlice<UInt8>]) {
             var reader = FrameReader(
-                ownHello: FrameFormat.hello(from: NodeID(1), clusterKey: FrameTests.clusterKey)
+                ownHello: FrameFormat.encodeHello(from: NodeID(1), clusterKey: FrameTests.clusterKey)
             )
             do throws(FrameError) {
                 for piece in pieces {
                     piece.withUnsafeBytes { reader.append($0) }
-                    while let frame = try reader.next() { self.frames.append(frame) }
+                    while let frame = try reader.nextFrame() { self.frames.append(frame) }
                 }
             } catch {
                 self.error = error
@@ -33,7 +33,7 @@ import Testing
         var bytes = Self.hello
         for (index, message) in MessageSamples.all.enumerated() {
             let sentAt = Instant(nanoseconds: UInt64(index) << 40 | 0xFF)
-            FrameFormat.append(message, sentAt: sentAt, to: &bytes)
+            FrameFormat.appendFrame(message, sentAt: sentAt, to: &bytes)
         }
         return bytes
     }()
@@ -77,7 +77,7 @@ import Testing
         var bytes = Self.hello
         for index in 0..<6 {
             let request = [UInt8](repeating: UInt8(index), count: 700_000 + index)
-            FrameFormat.append(
+            FrameFormat.appendFrame(
                 .operation(call: UInt64(index), request: request),
                 sentAt: .zero,
                 to: &bytes
@@ -97,12 +97,12 @@ import Testing
         var reader = FrameReader(ownHello: Self.hello)
         var bytes = Self.hello
         let request = [UInt8](repeating: 7, count: 9_000_000)
-        FrameFormat.append(.operation(call: 1, request: request), sentAt: .zero, to: &bytes)
+        FrameFormat.appendFrame(.operation(call: 1, request: request), sentAt: .zero, to: &bytes)
         bytes.withUnsafeBytes { reader.append($0) }
-        #expect(try reader.next() != nil)
+        #expect(try reader.nextFrame() != nil)
         Self.stream.dropFirst(Self.hello.count).withUnsafeBytes { reader.append($0) }
         #expect(reader.capacity <= FrameReader.keptCapacity)
-        #expect(try reader.next() != nil)
+        #expect(try reader.nextFrame() != nil)
     }
 
     @Test("frames of a batch's size find room, which goes when they stay away") func rests() throws
@@ -112,9 +112,9 @@ import Testing
         func take(_ size: Int) throws {
             var bytes: [UInt8] = []
             let request = [UInt8](repeating: 7, count: size)
-            FrameFormat.append(.operation(call: 1, request: request), sentAt: .zero, to: &bytes)
+            FrameFormat.appendFrame(.operation(call: 1, request: request), sentAt: .zero, to: &bytes)
             bytes.withUnsafeBytes { reader.append($0) }
-            #expect(try reader.next() != nil)
+            #expect(try reader.nextFrame() != nil)
         }
         for _ in 0..<3 {
             try take(256 << 10)
@@ -146,8 +146,8 @@ import Testing
     )
     func badLengths(length: UInt32) {
         var writer = ByteWriter()
-        writer.raw(Self.hello)
-        writer.u32(length)
+        writer.writeRawBytes(Self.hello)
+        writer.writeU32(length)
         let reading = Reading([writer.bytes[...]])
         #expect(reading.error == .badLength(Int(length)))
         #expect(Reading(writer.bytes.indices.map { writer.bytes[$0...$0] }) == reading)

@@ -17,8 +17,8 @@ import Testing
         plan.partitionsPerTable = partitions
         plan.tune = {
             $0.hasKinesis = true
-            $0.shards.ageMax = .seconds(3)
-            $0.shards.keptFor = .seconds(10)
+            $0.shardLimits.ageMax = .seconds(3)
+            $0.shardLimits.keptFor = .seconds(10)
         }
         return Cluster.withTable("music", plan)
     }
@@ -29,7 +29,7 @@ import Testing
         }
     }
 
-    private func kinesis(_ change: KinesisChange, _ name: String) -> DynamoAPI.Operation {
+    private func kinesis(_ change: KinesisDestinationChange, _ name: String) -> DynamoAPI.Operation {
         .table(.option(.changeKinesis(change, table: "music", stream: name)))
     }
 
@@ -40,10 +40,10 @@ import Testing
         var values: Set<Int?> = []
         cluster.interceptFunctionCalls { [unowned cluster] call, node in
             guard isThere, case .exported(let changes, _) = call.event else {
-                return cluster.deliver(.functionReturned(call.id, .failed("not there")), to: node)
+                return cluster.deliverEvent(.functionReturned(call.id, .failed("not there")), to: node)
             }
             values.formUnion(changes.map(\.current?.value))
-            cluster.deliver(.functionReturned(call.id, Self.done), to: node)
+            cluster.deliverEvent(.functionReturned(call.id, Self.done), to: node)
         }
         cluster.insist(self.kinesis(.enable(nil), "stream"), of: 0)
         cluster.run(for: .milliseconds(10))
@@ -67,7 +67,7 @@ import Testing
         cluster.interceptFunctionCalls { [unowned cluster] call, node in
             guard case .exported(let changes, _) = call.event else { return }
             values.formUnion(changes.map(\.current?.value))
-            cluster.deliver(.functionReturned(call.id, Self.done), to: node)
+            cluster.deliverEvent(.functionReturned(call.id, Self.done), to: node)
         }
         let first = try #require(cluster.catalogLeader(knownTo: 0))
         let late = try #require(
@@ -76,7 +76,7 @@ import Testing
         cluster.setLatency(from: first, to: late, .milliseconds(200))
         cluster.insist(self.kinesis(.enable(nil), "stream"), of: first)
         func says(_ status: String) -> Bool {
-            let response = cluster.send(.table(.option(.describeKinesis(table: "music"))), of: first)
+            let response = cluster.send(.table(.option(.describeKinesis(table: "music"))), toNode: first)
             guard case .preencoded(let bytes)? = response.response else { return false }
             return String(decoding: bytes, as: UTF8.self).contains(status)
         }
@@ -84,7 +84,7 @@ import Testing
         for _ in 0..<200 where !says("ACTIVE") { cluster.run(for: .milliseconds(10)) }
         #expect(says("ACTIVE"))
         for number in 0..<20 {
-            cluster.send(Requests.put("music", Requests.item("k\(number)", value: number)), of: late)
+            cluster.send(Requests.put("music", Requests.item("k\(number)", value: number)), toNode: late)
             {
                 #expect($0.isSuccess)
             }
@@ -98,11 +98,11 @@ import Testing
     private func trigger(
         _ cluster: Cluster,
         _ settings: [TriggerChange],
-        from start: Trigger.Start = .trimHorizon
+        from start: Trigger.StartingPosition = .trimHorizon
     ) throws {
         var update = UpdateTableRequest(table: "music")
         update.stream = .enable(.newImage)
-        _ = cluster.send(.table(.update(update)), of: 0)
+        _ = cluster.send(.table(.update(update)), toNode: 0)
         let stream = try #require(StreamConsumer(cluster: cluster).list("music").first)
         cluster.insist(.table(.trigger(.create(stream, start, settings))), of: 0)
         cluster.run(for: .milliseconds(10))
@@ -119,16 +119,16 @@ import Testing
             if case .changes(let changes, _, _) = call.event, call.function == "late" {
                 taken += changes.map(\.current?.value)
             }
-            cluster.deliver(.functionReturned(call.id, Self.done), to: node)
+            cluster.deliverEvent(.functionReturned(call.id, Self.done), to: node)
         }
         try self.trigger(cluster, [.function("early")])
         self.put(0..<3, cluster)
         cluster.run(for: .seconds(1))
-        let ahead = isMadeAhead ? cluster.inject(.regionClock(region: 0, by: 1_000_000_000)) : nil
+        let ahead = isMadeAhead ? cluster.injectFault(.regionClock(region: 0, by: 1_000_000_000)) : nil
         try self.trigger(cluster, [.function("late")], from: .latest)
         cluster.run(for: .milliseconds(300))
-        if let ahead { cluster.heal(ahead) }
-        _ = cluster.inject(.regionClock(region: 0, by: -30_000_000_000))
+        if let ahead { cluster.healFault(ahead) }
+        _ = cluster.injectFault(.regionClock(region: 0, by: -30_000_000_000))
         self.put(3..<6, cluster)
         cluster.run(for: .seconds(1))
         #expect(taken == [3, 4, 5])
@@ -136,17 +136,17 @@ import Testing
 
     @Test(
         "the next leader repeats nothing of a stream that has ended",
-        arguments: [Trigger.Start.trimHorizon, .time(WallTime(nanoseconds: 1))]
+        arguments: [Trigger.StartingPosition.trimHorizon, .time(WallTime(nanoseconds: 1))]
     )
-    func placeInEndedStream(start: Trigger.Start) throws {
+    func placeInEndedStream(start: Trigger.StartingPosition) throws {
         let cluster = self.cluster()
         var taken: [Int?] = []
         cluster.interceptFunctionCalls { [unowned cluster] call, node in
             if case .changes(let changes, _, _) = call.event, call.function == "late" {
                 taken += changes.map(\.current?.value)
             }
-            cluster.after(.milliseconds(200)) {
-                cluster.deliver(.functionReturned(call.id, Self.done), to: node)
+            cluster.schedule(after: .milliseconds(200)) {
+                cluster.deliverEvent(.functionReturned(call.id, Self.done), to: node)
             }
         }
         try self.trigger(cluster, [.function("early")])
@@ -156,7 +156,7 @@ import Testing
         update.stream = .disable
         cluster.insist(.table(.update(update)), of: 0)
         cluster.run(for: .seconds(3))
-        cluster.crash(try #require(cluster.leader(of: "music", partition: 0)))
+        cluster.crashNode(try #require(cluster.leader(of: "music", partition: 0)))
         cluster.run(for: .seconds(3))
         #expect(taken == Array(0..<9))
     }
@@ -167,7 +167,7 @@ import Testing
         var callers: Set<Int> = []
         cluster.interceptFunctionCalls { [unowned cluster] call, node in
             callers.insert(node)
-            cluster.deliver(.functionReturned(call.id, Self.done), to: node)
+            cluster.deliverEvent(.functionReturned(call.id, Self.done), to: node)
         }
         try self.trigger(cluster, [.function("any")])
         cluster.run(for: .seconds(1))
@@ -194,7 +194,7 @@ import Testing
         let cluster = self.cluster()
         var isFailing = true
         cluster.interceptFunctionCalls { [unowned cluster] call, node in
-            cluster.deliver(.functionReturned(call.id, isFailing ? .failed("not yet") : Self.done), to: node)
+            cluster.deliverEvent(.functionReturned(call.id, isFailing ? .failed("not yet") : Self.done), to: node)
         }
         func hasMissed() -> Bool {
             cluster.machines.flatMap {
@@ -207,7 +207,7 @@ import Testing
         isFailing = false
         #expect(cluster.run(within: .seconds(30), every: .milliseconds(100)) { hasMissed() } != nil)
         cluster.run(for: .seconds(1))
-        cluster.crash(try #require(cluster.leader(of: "music", partition: 0)))
+        cluster.crashNode(try #require(cluster.leader(of: "music", partition: 0)))
         cluster.run(for: .seconds(3))
         #expect(hasMissed())
     }
@@ -221,8 +221,8 @@ import Testing
             calls[call.function, default: 0] += 1
             switch call.function {
             case "silent": reports.append((call.id, node))
-            case "failing": cluster.deliver(.functionReturned(call.id, .failed("it fails")), to: node)
-            default: cluster.deliver(.functionReturned(call.id, Self.done), to: node)
+            case "failing": cluster.deliverEvent(.functionReturned(call.id, .failed("it fails")), to: node)
+            default: cluster.deliverEvent(.functionReturned(call.id, Self.done), to: node)
             }
         }
         try self.trigger(
@@ -235,7 +235,7 @@ import Testing
         #expect(cluster.run(within: .seconds(1)) { calls["other"] != nil } != nil)
         // None is lost for that.
         let took = cluster.run(within: .seconds(2)) {
-            for (id, node) in reports { cluster.deliver(.functionReturned(id, Self.done), to: node) }
+            for (id, node) in reports { cluster.deliverEvent(.functionReturned(id, Self.done), to: node) }
             reports = []
             return calls["silent"] == 270
         }
@@ -249,7 +249,7 @@ import Testing
         cluster.interceptFunctionCalls { [unowned cluster] call, node in
             calls[call.function, default: 0] += 1
             guard call.function != "silent" else { return }
-            cluster.deliver(.functionReturned(call.id, .failed("it fails")), to: node)
+            cluster.deliverEvent(.functionReturned(call.id, .failed("it fails")), to: node)
         }
         for number in 0..<10 {
             try self.trigger(
@@ -273,9 +273,9 @@ import Testing
         var taken: [Int?] = []
         cluster.interceptFunctionCalls { [unowned cluster] call, node in
             guard case .changes(let changes, _, _) = call.event, changes[0].current?.value != 0
-            else { return cluster.deliver(.functionReturned(call.id, .failed("poison")), to: node) }
+            else { return cluster.deliverEvent(.functionReturned(call.id, .failed("poison")), to: node) }
             taken += changes.map(\.current?.value)
-            cluster.deliver(.functionReturned(call.id, Self.done), to: node)
+            cluster.deliverEvent(.functionReturned(call.id, Self.done), to: node)
         }
         try self.trigger(cluster, [.function("careful")])
         self.put(0..<1, cluster)

@@ -14,11 +14,11 @@ private struct Copies {
     init(regions: Int) {
         var table = CatalogSamples.record("music", Requests.plain, .active)
         table.id = TableID(1)
-        var global = GlobalState(
+        var global = GlobalTableState(
             GlobalTableID(region: RegionID(0), table: table.id, createdAt: table.createdAt)
         )
         for region in 1..<regions {
-            global.add(RegionID(UInt8(region)), backfillSource: RegionID(0), at: Self.wall)
+            global.addRegion(RegionID(UInt8(region)), backfillSource: RegionID(0), at: Self.wall)
             global.setStatus(of: RegionID(UInt8(region)), to: .active)
         }
         table.global = global
@@ -28,8 +28,8 @@ private struct Copies {
     mutating func change(_ region: Int, _ body: (inout TableRecord) -> Void) {
         var next = self.tables[region]
         body(&next)
-        self.tables[region] = next.timestamped(
-            asChangeOf: self.tables[region],
+        self.tables[region] = next.timestampingChanges(
+            from: self.tables[region],
             by: RegionID(UInt8(region)),
             at: Self.wall
         )
@@ -52,8 +52,8 @@ private struct Copies {
     }
 
     /// `complete` have all that was written to the region; nil for all.
-    func step(_ region: Int, informed: [Int] = [], complete: [Int]? = nil) -> GlobalState.Step? {
-        self.tables[region].global?.nextStep(
+    func step(_ region: Int, informed: [Int] = [], complete: [Int]? = nil) -> GlobalTableState.MembershipStep? {
+        self.tables[region].global?.nextMembershipStep(
             in: RegionID(UInt8(region)),
             informed: informed.map { RegionID(UInt8($0)) },
             filled: [],
@@ -65,23 +65,23 @@ private struct Copies {
 
 @Suite("Copies of a global table") struct GlobalStateTests {
     private static func change(_ table: inout TableRecord, _ random: inout SplitMix64) {
-        switch random.below(9) {
+        switch random.next(below: 9) {
         case 0: table.settings.tableClass = random.chance(1, outOf: 2) ? .standard : nil
-        case 1: table.settings.throughput.readUnits = random.below(9)
+        case 1: table.settings.throughput.readUnits = random.next(below: 9)
         case 2:
             table.settings.billingMode = random.chance(1, outOf: 2) ? .provisioned : .payPerRequest
         case 3:
-            let attribute = Array("e\(random.below(3))".utf8)
+            let attribute = Array("e\(random.next(below: 3))".utf8)
             table.options.timeToLive = TimeToLive(attribute: attribute, status: .enabling)
         case 4: table.options.timeToLive = nil
         case 5:
-            let index = CatalogSamples.index(random.below(4))
-            if table.options.global(named: index.name) == nil {
+            let index = CatalogSamples.index(random.next(below: 4))
+            if table.options.globalIndex(named: index.name) == nil {
                 table.options.globals.append(index)
             }
         case 6: _ = table.options.globals.popLast()
         case 7: table.settings.isDeletionProtected.toggle()
-        default: table.options.encryption = Encryption(isEnabled: true, key: "\(random.below(3))")
+        default: table.options.encryption = Encryption(isEnabled: true, key: "\(random.next(below: 3))")
         }
     }
 
@@ -91,11 +91,11 @@ private struct Copies {
             var random = SplitMix64(seed: seed)
             var copies = Copies(regions: 3)
             for _ in 0..<30 {
-                let region = Int(random.below(3))
+                let region = Int(random.next(below: 3))
                 if random.chance(1, outOf: 2) {
                     copies.change(region) { Self.change(&$0, &random) }
                 } else {
-                    copies.tell(region, Int(random.below(3)))
+                    copies.tell(region, Int(random.next(below: 3)))
                 }
             }
             copies.settle()
@@ -114,28 +114,28 @@ private struct Copies {
             var former = copies.tables
             var digests: [VersionVector: UInt64] = [:]
             for step in 0..<60 {
-                let region = Int(random.below(3))
-                switch random.below(5) {
+                let region = Int(random.next(below: 3))
+                switch random.next(below: 5) {
                 case 0:
-                    let added = RegionID(UInt8(3 + random.below(2)))
+                    let added = RegionID(UInt8(3 + random.next(below: 2)))
                     copies.change(region) { table in
                         let isThere = table.global?[added] != nil
-                        table.global?.remove(added)
+                        table.global?.removeRegion(added)
                         guard !isThere else { return }
                         let backfillSource = RegionID(UInt8(region))
-                        table.global?.add(added, backfillSource: backfillSource, at: Copies.wall)
+                        table.global?.addRegion(added, backfillSource: backfillSource, at: Copies.wall)
                     }
                 case 1:
                     copies.change(region) { table in
                         let index = CatalogSamples.index(1)
-                        if table.options.global(named: index.name)?.status == .creating {
+                        if table.options.globalIndex(named: index.name)?.status == .creating {
                             table.options.globals = []
                         } else {
                             table.options.globals = [index]
                         }
                     }
                 default:
-                    let told = former[Int(random.below(UInt64(former.count)))]
+                    let told = former[Int(random.next(below: UInt64(former.count)))]
                     copies.tables[region] = copies.tables[region].merged(with: told)
                 }
                 let table = copies.tables[region]
@@ -226,7 +226,7 @@ private struct Copies {
                     var index = CatalogSamples.index(number)
                     let keys = (0..<2).map { _ in
                         KeyAttribute(
-                            name: [UInt8(97 + random.below(3))],
+                            name: [UInt8(97 + random.next(below: 3))],
                             type: random.chance(1, outOf: 2) ? .string : .number
                         )
                     }
@@ -234,8 +234,8 @@ private struct Copies {
                     table.options.globals.append(index)
                 }
             }
-            for _ in 0..<random.below(12) {
-                copies.tell(Int(random.below(4)), Int(random.below(4)))
+            for _ in 0..<random.next(below: 12) {
+                copies.tell(Int(random.next(below: 4)), Int(random.next(below: 4)))
             }
             copies.settle()
             #expect(Set(copies.tables.map(\.sharedDigest)).count == 1, "seed \(seed)")
@@ -293,11 +293,11 @@ private struct Copies {
 
     @Test("a new replica goes when who should fill it is gone") func abandoned() {
         var copies = Copies(regions: 2)
-        copies.change(0) { $0.global?.remove(RegionID(1)) }
-        copies.change(0) { $0.global?.add(RegionID(1), backfillSource: RegionID(0), at: Copies.wall) }
+        copies.change(0) { $0.global?.removeRegion(RegionID(1)) }
+        copies.change(0) { $0.global?.addRegion(RegionID(1), backfillSource: RegionID(0), at: Copies.wall) }
         copies.tell(0, 1)
         #expect(copies.step(1) == .wait)
-        copies.change(1) { $0.global?.remove(RegionID(0)) }
+        copies.change(1) { $0.global?.removeRegion(RegionID(0)) }
         #expect(copies.step(1) == .leave)
     }
 
@@ -309,7 +309,7 @@ private struct Copies {
         copies.settle()
         #expect(copies.step(0) == .wait)
         #expect(copies.step(0, informed: [1]) == .leave)
-        copies.change(1) { $0.global?.remove(RegionID(0)) }
+        copies.change(1) { $0.global?.removeRegion(RegionID(0)) }
         #expect(copies.step(1) == .leave)
     }
 
@@ -335,8 +335,8 @@ private struct Copies {
     func rejoining() {
         var copies = Copies(regions: 3)
         let late = copies.tables[2]
-        copies.change(0) { $0.global?.remove(RegionID(1)) }
-        copies.change(0) { $0.global?.add(RegionID(1), backfillSource: RegionID(0), at: Copies.wall) }
+        copies.change(0) { $0.global?.removeRegion(RegionID(1)) }
+        copies.change(0) { $0.global?.addRegion(RegionID(1), backfillSource: RegionID(0), at: Copies.wall) }
         copies.tables[2] = late
         copies.tell(2, 0)
         copies.tell(0, 2)

@@ -47,7 +47,7 @@ import Testing
                 #expect(isMade != nil, "SEED=\(seed), life \(life)")
                 cluster.spread("music", to: 1..<2)
                 for region in 0..<2 {
-                    cluster.send(.table(.delete("music")), of: region * 3) { outcome in
+                    cluster.send(.table(.delete("music")), toNode: region * 3) { outcome in
                         #expect(outcome.isSuccess, "SEED=\(seed), life \(life)")
                     }
                 }
@@ -67,17 +67,17 @@ import Testing
                 attribute: Array("e".utf8),
                 isEnabled: true
             )
-            cluster.send(.table(.option(expiry)), of: 0) { #expect($0.isSuccess) }
+            cluster.send(.table(.option(expiry)), toNode: 0) { #expect($0.isSuccess) }
             cluster.run(for: .milliseconds(20 + seed * 10))
             var update = UpdateTableRequest(table: "music")
             update.tableClass = .standardInfrequentAccess
-            cluster.send(.table(.update(update)), of: 3) { #expect($0.isSuccess) }
+            cluster.send(.table(.update(update)), toNode: 3) { #expect($0.isSuccess) }
             cluster.run(for: .seconds(5))
             for machine in [0, 3] {
-                let table = cluster.send(.table(.describe("music")), of: machine).table
+                let table = cluster.send(.table(.describe("music")), toNode: machine).table
                 #expect(table?.tableClass == .standardInfrequentAccess, "SEED=\(seed), \(machine)")
                 let options = TableOptionOperation.describeTimeToLive(table: "music")
-                let found = cluster.send(.table(.option(options)), of: machine).response
+                let found = cluster.send(.table(.option(options)), toNode: machine).response
                 let expected = TimeToLive(attribute: Array("e".utf8), status: .enabled)
                 #expect(found == .timeToLive(expected), "SEED=\(seed), \(machine)")
             }
@@ -91,9 +91,9 @@ import Testing
         cluster.insist(Requests.create("music"), of: 0)
         cluster.run(for: .seconds(1))
         cluster.spread("music", to: 1..<2)
-        for machine in 0..<6 { cluster.crash(machine) }
+        for machine in 0..<6 { cluster.crashNode(machine) }
         cluster.adjust = { $0.layout.former = [RegionID(1)] }
-        for machine in 0..<3 { cluster.start(machine) }
+        for machine in 0..<3 { cluster.startNode(machine) }
         let isAlone = cluster.run(within: .seconds(10)) {
             (0..<3).allSatisfy { machine in
                 let table = cluster.machines[machine].process?.loop.node.reporter.regionalTableState("music")
@@ -110,15 +110,15 @@ import Testing
             cluster.cut(0..<3, from: 6..<9)
             cluster.insist(Requests.put("music", Requests.item("a", value: 1)), of: 6)
             cluster.run(for: .seconds(1))
-            for machine in 0..<9 { cluster.crash(machine) }
+            for machine in 0..<9 { cluster.crashNode(machine) }
             cluster.adjust = { $0.layout.former = [RegionID(2)] }
-            for machine in 0..<6 { cluster.start(machine) }
+            for machine in 0..<6 { cluster.startNode(machine) }
             let get = Requests.get("music", Requests.key("a"))
             let isThere = cluster.run(within: .seconds(20)) {
                 cluster.isActive("music", in: 0) && cluster.held(of: "music", at: 0) == 1
             }
             #expect(isThere != nil, "SEED=\(seed)")
-            #expect(cluster.send(get, of: 0).item?.value == 1, "SEED=\(seed)")
+            #expect(cluster.send(get, toNode: 0).item?.value == 1, "SEED=\(seed)")
             #expect(cluster.violations == [])
         }
     }
@@ -135,15 +135,15 @@ import Testing
             let isHalf = cluster.run(within: .seconds(5)) { cluster.held(of: "music", at: 3) > 5 }
             let isActive = cluster.isActive("music", in: 1)
             #expect(isHalf != nil && !isActive, "SEED=\(seed)")
-            for machine in 0..<6 { cluster.crash(machine) }
+            for machine in 0..<6 { cluster.crashNode(machine) }
             cluster.adjust = { $0.layout.former = [RegionID(0)] }
-            for machine in 3..<6 { cluster.start(machine) }
+            for machine in 3..<6 { cluster.startNode(machine) }
             cluster.run(for: .seconds(2))
             let isKept = cluster.run(within: .seconds(20)) { cluster.isActive("music", in: 1) }
             #expect(isKept != nil, "SEED=\(seed)")
             let found = (0..<40).filter { number in
                 let get = Requests.get("music", Requests.key("item-\(number)"))
-                return cluster.send(get, of: 3).item?.value == number
+                return cluster.send(get, toNode: 3).item?.value == number
             }
             #expect(found.count > 5, "SEED=\(seed)")
             #expect(cluster.violations == [])
@@ -163,14 +163,14 @@ import Testing
             cluster.cut(0..<6, from: 6..<9)
             cluster.run(for: .seconds(1))
             #expect(cluster.status(of: "music", at: 6) == nil, "SEED=\(seed): it has heard")
-            for machine in 0..<9 { cluster.crash(machine) }
+            for machine in 0..<9 { cluster.crashNode(machine) }
             cluster.healAll()
             cluster.adjust = { $0.layout.former = [RegionID(0)] }
-            for machine in 3..<9 { cluster.start(machine) }
+            for machine in 3..<9 { cluster.startNode(machine) }
             let isActive = cluster.run(within: .seconds(20)) { cluster.isActive("music", in: 2) }
             #expect(isActive != nil, "SEED=\(seed)")
             let get = Requests.get("music", Requests.key("a"))
-            #expect(cluster.send(get, of: 6).item?.value == 1, "SEED=\(seed)")
+            #expect(cluster.send(get, toNode: 6).item?.value == 1, "SEED=\(seed)")
             #expect(cluster.violations == [])
         }
     }
@@ -194,7 +194,7 @@ import Testing
                     && cluster.held(of: "music", at: 0) == 1
             }
             #expect(isBack != nil, "SEED=\(seed)")
-            #expect(cluster.send(get, of: 0).item?.value == 1, "SEED=\(seed)")
+            #expect(cluster.send(get, toNode: 0).item?.value == 1, "SEED=\(seed)")
             #expect(cluster.violations == [])
         }
     }
@@ -209,8 +209,8 @@ import Testing
                     $0.id == .catalog && $0.isLeader
                 } == true
             }
-            cluster.crash(try #require(leader))
-            let outcome = cluster.send(Requests.addReplica("music", 1), of: 0)
+            cluster.crashNode(try #require(leader))
+            let outcome = cluster.send(Requests.addReplica("music", 1), toNode: 0)
             #expect(outcome.isSuccess, "SEED=\(seed)")
             #expect(cluster.violations == [])
         }
@@ -232,7 +232,7 @@ import Testing
             }
             #expect(isGone != nil, "SEED=\(seed)")
             for machine in [0, 3] {
-                let read = cluster.send(Requests.get("music", Requests.key("a")), of: machine)
+                let read = cluster.send(Requests.get("music", Requests.key("a")), toNode: machine)
                 #expect(read.item?.value == 1, "SEED=\(seed): \(read)")
             }
             #expect(cluster.violations == [])
@@ -261,7 +261,7 @@ import Testing
                     && cluster.isActive("music", in: 0)
             }
             #expect(isAlone != nil, "SEED=\(seed)")
-            let read = cluster.send(Requests.get("music", Requests.key("a")), of: 0)
+            let read = cluster.send(Requests.get("music", Requests.key("a")), toNode: 0)
             #expect(read.item?.value == 1, "SEED=\(seed): \(read)")
             #expect(cluster.violations == [])
         }
@@ -296,15 +296,15 @@ import Testing
             #expect(left != nil, "SEED=\(seed)")
             cluster.insist(Requests.delete("music", Requests.key("a")), of: 0)
             // A day and more later nothing is left of it.
-            _ = cluster.inject(.sleep(.seconds(100_000)))
+            _ = cluster.injectFault(.sleep(.seconds(100_000)))
             cluster.run(for: .seconds(1))
             cluster.spread("music", to: 1..<2)
             // As if the stream had been that slow.
             let (event, machine) = try #require(late)
-            cluster.deliver(event, to: machine)
+            cluster.deliverEvent(event, to: machine)
             cluster.run(for: .seconds(1))
             for machine in [0, 3] {
-                let read = cluster.send(Requests.get("music", Requests.key("a")), of: machine)
+                let read = cluster.send(Requests.get("music", Requests.key("a")), toNode: machine)
                 #expect(read.isSuccess && read.item == nil, "SEED=\(seed), \(machine): \(read)")
             }
             #expect(cluster.violations == [])
@@ -327,14 +327,14 @@ import Testing
             cluster.setLatency(from: asked, to: leader, .milliseconds(300))
             let batch = Requests.write("music", [.put(Requests.item("a", value: 1))])
             var outcome: Outcome?
-            cluster.send(batch, of: asked) { outcome = $0 }
+            cluster.send(batch, toNode: asked) { outcome = $0 }
             cluster.run(for: .milliseconds(1))
-            cluster.send(.table(.delete("music")), of: catalog) { #expect($0.isSuccess) }
+            cluster.send(.table(.delete("music")), toNode: catalog) { #expect($0.isSuccess) }
             let left = cluster.run(within: .seconds(20)) {
                 Self.isGone("music", from: 1, cluster) && outcome != nil
             }
             #expect(left != nil, "SEED=\(seed)")
-            let read = cluster.send(Requests.get("music", Requests.key("a")), of: 0)
+            let read = cluster.send(Requests.get("music", Requests.key("a")), toNode: 0)
             let isKept = read.item?.value == 1
             #expect(outcome?.isSuccess == false || isKept, "SEED=\(seed): \(read)")
             #expect(cluster.violations == [])
@@ -350,12 +350,12 @@ import Testing
             cluster.insist(Requests.put("music", Requests.item("a", value: 1)), of: 0)
             cluster.insist(Requests.addReplica("music", 1), of: 0)
             let took = cluster.run(within: .seconds(20)) {
-                let replicas = cluster.send(.table(.describe("music")), of: 1).table?.replicas
+                let replicas = cluster.send(.table(.describe("music")), toNode: 1).table?.replicas
                 return replicas?.last?.status == .active
             }
             #expect(took != nil, "SEED=\(seed)")
             for machine in 3..<6 {
-                let read = cluster.send(Requests.get("music", Requests.key("a")), of: machine)
+                let read = cluster.send(Requests.get("music", Requests.key("a")), toNode: machine)
                 #expect(read.item?.value == 1, "SEED=\(seed): \(read)")
             }
             #expect(cluster.violations == [])

@@ -8,15 +8,15 @@ import TestSupport
 import Testing
 
 @Suite("Frames and the catalog keep their formats") struct GoldenFrameTests {
-    private let own = Formats.own
+    private let own = FormatVersions.own
 
     @Test("a hello is the same in every format") func hello() {
-        let formats = Formats(oldest: 10, written: 11, newest: 0x0102)
-        let hello = FrameFormat.hello(from: NodeID(3), clusterKey: 0xC1, formats: formats)
+        let formats = FormatVersions(oldest: 10, written: 11, newest: 0x0102)
+        let hello = FrameFormat.encodeHello(from: NodeID(3), clusterKey: 0xC1, formats: formats)
         let response: [UInt8] = [10, 0, 11, 0, 2, 1]
         #expect(hello == Array("ATL2".utf8) + [0xC1, 0, 0, 0, 0, 0, 0, 0, 3, 0] + response)
-        #expect(FrameFormat.formats(inResponse: response) == formats)
-        #expect(FrameFormat.formats(inResponse: Array(response.dropLast())) == nil)
+        #expect(FrameFormat.decodeHelloResponse(response) == formats)
+        #expect(FrameFormat.decodeHelloResponse(Array(response.dropLast())) == nil)
     }
 
     @Test func messages() throws {
@@ -44,7 +44,7 @@ import Testing
     @Test("a node before format 14 is told of transactions what it always was") func undated()
         throws
     {
-        let earlier = try GoldenBytes("messages").lines(of: Formats.backups - 1)
+        let earlier = try GoldenBytes("messages").lines(of: FormatVersions.backups - 1)
         let samples = MessageSamples.all.filter { $0.withoutCommitTimes != nil }
         #expect(samples.count { !earlier.contains(CodecTests.encoded($0)) } >= 4)
         for sample in samples.compactMap(\.withoutCommitTimes) {
@@ -56,12 +56,12 @@ import Testing
         var (archived, loaded) = (CatalogSamples.provisioned, CatalogSamples.provisioned)
         archived.options.archive = TableArchive(id: 1 << 50, isContinuous: true)
         let summary = RestoreSummary(backup: "b", table: nil, restoreTime: WallTime(seconds: 9))
-        loaded.options.load = TableLoad(job: "j", restore: summary)
+        loaded.options.load = TableLoadJob(job: "j", restore: summary)
         let commands = [CatalogCommand.changeTable(archived), .createTable(loaded)]
         let samples = commands.map(\.encoded)
         #expect(try samples.map { try CatalogCommand(decoding: $0) } == commands)
         #expect(
-            try GoldenBytes("backup-commands").differences(samples, from: Formats.backups) == []
+            try GoldenBytes("backup-commands").differences(samples, from: FormatVersions.backups) == []
         )
         #expect(!archived.shared.usesBackups, "other regions may run an earlier binary")
     }
@@ -76,7 +76,7 @@ import Testing
         #expect(strong.isWitness(in: RegionID(1)) && strong.encoded == bytes)
         let samples = [CatalogCommand.changeTable(strong).encoded]
         let golden = GoldenBytes("strong-commands")
-        #expect(try golden.differences(samples, from: Formats.strongTables) == [])
+        #expect(try golden.differences(samples, from: FormatVersions.strongTables) == [])
     }
 
     @Test func deniedAndLostReplicas() throws {
@@ -87,7 +87,7 @@ import Testing
         // Only a catalog denies. The last byte has the flags: denied, and then lost too.
         for flags: UInt8 in [2, 6] {
             var reader = ByteReader(writer.bytes.dropLast() + [flags, 9, 0, 0, 0, 0, 0, 0, 1])
-            record.global?.replicas[0] = try GlobalState.Replica(decoding: &reader)
+            record.global?.replicas[0] = try GlobalTableState.Replica(decoding: &reader)
             #expect(record.global?.replicas[0].deniedSince == WallTime(nanoseconds: 1 << 56 + 9))
             #expect(record.hasDenial && record.isLost == (flags == 6))
             let command = CatalogCommand.changeTable(record)
@@ -95,7 +95,7 @@ import Testing
             samples.append(command.encoded)
         }
         let golden = GoldenBytes("denial-commands")
-        #expect(try golden.differences(samples, from: Formats.longTimeouts) == [])
+        #expect(try golden.differences(samples, from: FormatVersions.longTimeouts) == [])
     }
 
     @Test("every region reads the same requests out of a shared log") func sharedWrites() throws {
@@ -112,10 +112,10 @@ import Testing
             isDisjunction: true
         )
         let put = ItemWrite(table: "music", action: .put(item), condition: Array("a = b".utf8))
-        let body = SharedEntryBody(writes: [put, legacy], indexes: [CatalogSamples.index(1).definition])
-        #expect(try SharedEntryBody(decoding: body.encoded) == body)
+        let body = SharedLogEntryBody(writes: [put, legacy], indexes: [CatalogSamples.index(1).definition])
+        #expect(try SharedLogEntryBody(decoding: body.encoded) == body)
         let golden = GoldenBytes("shared-writes")
-        #expect(try golden.differences([body.encoded], from: Formats.strongTables) == [])
+        #expect(try golden.differences([body.encoded], from: FormatVersions.strongTables) == [])
     }
 
     /// Every copy places partitions by itself, so where they go is part of the format.
@@ -130,7 +130,7 @@ import Testing
         let kept = [states[CatalogSamples.records.count - 1], catalog.encoded]
         #expect(try golden.differences(kept, from: self.own.written) == [])
         for format in self.own.oldest...self.own.written {
-            for bytes in try golden.lines(of: format) { try catalog.restore(bytes) }
+            for bytes in try golden.lines(of: format) { try catalog.restore(fromSnapshot: bytes) }
         }
     }
 }
@@ -143,7 +143,7 @@ extension Message {
             time == nil
         case .work(_, _, .transaction(.applyDecisions(let decided))),
             .workDone(_, .transaction(.resolved(let decided))):
-            decided.allSatisfy { $0.at == nil }
+            decided.allSatisfy { $0.committedAt == nil }
         default: false
         }
     }

@@ -16,17 +16,17 @@ private func key(_ name: String, _ sort: Int = 0) throws -> ItemKey {
     func errorBound(seed: UInt64) throws {
         var random = SplitMix64(seed: seed)
         let keys = try (0..<300).map { try key("k\($0)") }
-        var sketch = KeySketch()
-        var truth: [Token: UInt64] = [:]
+        var sketch = HotKeySketch()
+        var truth: [HashToken: UInt64] = [:]
         for _ in 0..<5_000 {
             // Few keys take much, and most take little.
-            let key = keys[Int(random.below(1 + random.below(1 + random.below(300)) / seed))]
-            let weight = 1 + random.below(8)
+            let key = keys[Int(random.next(below: 1 + random.next(below: 1 + random.next(below: 300)) / seed))]
+            let weight = 1 + random.next(below: 8)
             sketch.add(key, weight: weight)
             truth[key.token, default: 0] += weight
         }
-        let bound = truth.values.reduce(0, +) / UInt64(KeySketch.countersMax)
-        #expect(sketch.hottest.count == KeySketch.countersMax)
+        let bound = truth.values.reduce(0, +) / UInt64(HotKeySketch.countersMax)
+        #expect(sketch.hottest.count == HotKeySketch.countersMax)
         #expect(sketch.othersMax > 0 && sketch.othersMax <= bound)
         for (_, counter) in sketch.hottest {
             let count = truth.removeValue(forKey: counter.token) ?? 0
@@ -37,7 +37,7 @@ private func key(_ name: String, _ sort: Int = 0) throws -> ItemKey {
     }
 
     @Test("a hot key is found among a flood of others") func hotKey() throws {
-        var sketch = KeySketch()
+        var sketch = HotKeySketch()
         for number in 0..<2_000 {
             sketch.add(try key(number % 5 == 4 ? "hot" : "k\(number)", number), weight: 1)
         }
@@ -56,19 +56,19 @@ private func key(_ name: String, _ sort: Int = 0) throws -> ItemKey {
 
     @Test("rates are those of the last period, and idle replicas have no meter") func periods() {
         let (one, other) = (PartitionID(7), PartitionID(8))
-        var meters = LoadMeters(now: .zero)
-        for _ in 0..<30 { meters.count(.read, halfUnits: 1, at: nil, of: one, slot: 900) }
-        meters.count(.write, halfUnits: 8, at: nil, of: one, slot: 900)
+        var meters = ReplicaLoadMeters(now: .zero)
+        for _ in 0..<30 { meters.recordRequest(.read, halfUnits: 1, at: nil, of: one, slot: 900) }
+        meters.recordRequest(.write, halfUnits: 8, at: nil, of: one, slot: 900)
         let isEarly = !meters.endPeriod(after: .seconds(1), now: .zero + .milliseconds(999))
-        #expect(isEarly && meters.last == nil)
+        #expect(isEarly && meters.lastPeriod == nil)
         _ = meters.endPeriod(after: .seconds(1), now: .zero + .seconds(2))
-        #expect(meters.last?.load(of: one) == LoadRate(reads: 7_500, writes: 2_000))
-        #expect(meters.last?.meters.count == 1)
+        #expect(meters.lastPeriod?.loadRate(of: one) == LoadRate(reads: 7_500, writes: 2_000))
+        #expect(meters.lastPeriod?.meters.count == 1)
         // The slot goes to another replica.
-        meters.count(.read, halfUnits: 2, at: nil, of: one, slot: 900)
-        meters.count(.write, halfUnits: 2, at: nil, of: other, slot: 900)
+        meters.recordRequest(.read, halfUnits: 2, at: nil, of: one, slot: 900)
+        meters.recordRequest(.write, halfUnits: 2, at: nil, of: other, slot: 900)
         _ = meters.endPeriod(after: .seconds(1), now: .zero + .seconds(3))
-        #expect(meters.last?.load(of: other) == LoadRate(writes: 1_000))
+        #expect(meters.lastPeriod?.loadRate(of: other) == LoadRate(writes: 1_000))
     }
 }
 
@@ -120,7 +120,7 @@ private func key(_ name: String, _ sort: Int = 0) throws -> ItemKey {
 
     @Test("each replica's keys count by its heat") func weights() throws {
         let keys = try (0..<100).map { try key("k\($0)") }.sorted()
-        let samples: [SplitPoint.Sample] = [
+        let samples: [SplitPoint.WeightedKeySample] = [
             .init(Array(keys[..<50]), weight: 50_000), .init(Array(keys[50...]), weight: 0),
         ]
         let point = SplitPoint(samples, keepsCollections: false, isChronological: true)

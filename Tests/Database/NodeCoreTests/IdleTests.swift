@@ -27,7 +27,7 @@ import Testing
     @Test("an idle node takes 6 ticks a second, and one with pending work takes 50") func rates() {
         let cluster = self.idleCluster(1, regions: 2)
         for _ in 0..<3 { #expect(self.ticks(cluster) == 6) }
-        cluster.deliver(.drain(NodeID(0), until: cluster.now + .seconds(2)), to: 0)
+        cluster.deliverEvent(.drain(NodeID(0), until: cluster.now + .seconds(2)), to: 0)
         #expect((49...51).contains(self.ticks(cluster)))
         #expect(cluster.violations == [])
     }
@@ -47,7 +47,7 @@ import Testing
         // The reads are far enough apart for the leader to become idle before each.
         for _ in 0..<4 {
             cluster.run(for: .milliseconds(2_540))
-            #expect(cluster.send(get, of: leader, timeout: .milliseconds(1)).item?.value == 1)
+            #expect(cluster.send(get, toNode: leader, timeout: .milliseconds(1)).item?.value == 1)
         }
     }
 
@@ -65,7 +65,7 @@ import Testing
             let start = sentAt
             _ = cluster.run(within: .seconds(1)) { sentAt > start }
             cluster.run(for: .milliseconds(1))
-            if crashes { cluster.crash(leader) } else { cluster.pause(leader) }
+            if crashes { cluster.crashNode(leader) } else { cluster.pauseNode(leader) }
             // The others must lead both groups: the partition and the catalog.
             let others = cluster.machines.filter { $0.index != leader }
             let took = cluster.run(within: .seconds(2)) {

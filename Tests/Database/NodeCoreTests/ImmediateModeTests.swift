@@ -39,7 +39,7 @@ import Testing
     private func scan(_ index: String, _ cluster: Cluster, at node: Int) -> [Int]? {
         var request = ScanRequest(table: "music")
         request.index = index
-        guard case .page(let page) = cluster.send(.scan(request), of: node).response else {
+        guard case .page(let page) = cluster.send(.scan(request), toNode: node).response else {
             return nil
         }
         return page.items?.compactMap(\.value)
@@ -63,8 +63,8 @@ import Testing
                 }
             cluster.run(for: .milliseconds(30))
             // A retry finds the first attempt applied, and must wait for the index all the same.
-            var outcome = cluster.send(write, of: round / 3 % 3)
-            if !outcome.isSuccess { outcome = cluster.send(write, of: (round / 3 + 1) % 3) }
+            var outcome = cluster.send(write, toNode: round / 3 % 3)
+            if !outcome.isSuccess { outcome = cluster.send(write, toNode: (round / 3 + 1) % 3) }
             if case .batchWriteItem(let batch) = outcome.response, !batch.unprocessed.isEmpty {
                 continue
             }
@@ -82,16 +82,16 @@ import Testing
         for round in 0..<6 {
             let (node, other) = (round % nodes, (round + 1) % nodes)
             let start = cluster.now
-            #expect(self.status(cluster.send(Self.create, of: node)) == .active)
+            #expect(self.status(cluster.send(Self.create, toNode: node)) == .active)
             #expect(cluster.now.since(start) < .milliseconds(50), "it waited for reconciliation")
             let put = Requests.put("music", Requests.item("song", value: round))
-            #expect(cluster.send(put, of: other).isSuccess)
+            #expect(cluster.send(put, toNode: other).isSuccess)
             var update = UpdateTableRequest(table: "music")
             update.indexUpdates = [.create(Self.index("second"))]
-            #expect(self.status(cluster.send(.table(.update(update)), of: node)) == .active)
+            #expect(self.status(cluster.send(.table(.update(update)), toNode: node)) == .active)
             #expect(self.scan("second", cluster, at: other) == [round])
-            #expect(self.status(cluster.send(.table(.delete("music")), of: node)) == .deleting)
-            #expect(!cluster.send(.table(.describe("music")), of: other).isSuccess)
+            #expect(self.status(cluster.send(.table(.delete("music")), toNode: node)) == .deleting)
+            #expect(!cluster.send(.table(.describe("music")), toNode: other).isSuccess)
         }
         #expect(cluster.violations == [])
     }
@@ -122,7 +122,7 @@ import Testing
     @Test("the first TTL sweep comes one period after TTL is enabled") func firstSweep() {
         let cluster = self.cluster(nodes: 1)
         cluster.insist(Self.create, of: 0)
-        guard case .table(let table) = cluster.send(.table(.describe("music")), of: 0).response
+        guard case .table(let table) = cluster.send(.table(.describe("music")), toNode: 0).response
         else { preconditionFailure("the table exists") }
         let expired = Int(table.createdAt.epochSecond) - 10
         cluster.insist(Requests.put("music", Requests.item("song", value: expired)), of: 0)
@@ -141,7 +141,7 @@ import Testing
     @Test("a TTL sweep keeps an expired item that was just written") func recentWrite() {
         let cluster = self.cluster(nodes: 1)
         cluster.insist(Self.create, of: 0)
-        guard case .table(let table) = cluster.send(.table(.describe("music")), of: 0).response
+        guard case .table(let table) = cluster.send(.table(.describe("music")), toNode: 0).response
         else { preconditionFailure("the table exists") }
         let expired = Int(table.createdAt.epochSecond) - 10
         let enable = TableOptionOperation.updateTimeToLive(
@@ -162,17 +162,17 @@ import Testing
         let cluster = self.cluster(regions: 2)
         for round in 0..<3 {
             let (home, away) = (round, 3 + round)
-            #expect(cluster.send(Self.create, of: home).isSuccess)
-            #expect(self.status(cluster.send(Requests.addReplica("music", 1), of: home)) == .active)
-            #expect(self.status(cluster.send(.table(.describe("music")), of: away)) == .active)
+            #expect(cluster.send(Self.create, toNode: home).isSuccess)
+            #expect(self.status(cluster.send(Requests.addReplica("music", 1), toNode: home)) == .active)
+            #expect(self.status(cluster.send(.table(.describe("music")), toNode: away)) == .active)
             let put = Requests.put("music", Requests.item("song", value: round))
-            #expect(cluster.send(put, of: away).isSuccess)
+            #expect(cluster.send(put, toNode: away).isSuccess)
             #expect(self.scan("first", cluster, at: home) == [])
             cluster.run(for: .seconds(1))
             #expect(self.scan("first", cluster, at: home) == [round])
             for node in [away, home] {
-                #expect(cluster.send(.table(.delete("music")), of: node).isSuccess)
-                #expect(!cluster.send(.table(.describe("music")), of: node).isSuccess)
+                #expect(cluster.send(.table(.delete("music")), toNode: node).isSuccess)
+                #expect(!cluster.send(.table(.describe("music")), toNode: node).isSuccess)
             }
         }
         #expect(cluster.violations == [])
@@ -184,10 +184,10 @@ import Testing
         cluster.insist(Self.create, of: 0)
         cluster.insist(Requests.addReplica("music", 1), of: 0)
         cluster.cut(0..<3, from: 3..<6)
-        #expect(self.status(cluster.send(Requests.removeReplica("music", 1), of: node)) == .updating)
+        #expect(self.status(cluster.send(Requests.removeReplica("music", 1), toNode: node)) == .updating)
         cluster.healAll()
         cluster.run(for: .seconds(10))
-        #expect(self.status(cluster.send(.table(.describe("music")), of: node)) == .active)
+        #expect(self.status(cluster.send(.table(.describe("music")), toNode: node)) == .active)
         #expect(cluster.violations == [])
     }
 }

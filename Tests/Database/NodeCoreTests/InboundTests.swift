@@ -57,11 +57,11 @@ import Testing
         var held: [UInt64] = []
         cluster.filter = { [unowned cluster] message, _, _ in
             if case .replicated(let response) = message, response.outcome == .appliedChunk(Self.chunk) {
-                cluster.after(.zero) { held.append(cluster.held(of: "music", at: 1)) }
+                cluster.schedule(after: .zero) { held.append(cluster.held(of: "music", at: 1)) }
             }
             return true
         }
-        cluster.deliver(.message(.replicate(message), from: NodeID(0)), to: 1)
+        cluster.deliverEvent(.message(.replicate(message), from: NodeID(0)), to: 1)
         cluster.run(for: .milliseconds(200))
         return held
     }
@@ -69,7 +69,7 @@ import Testing
     @Test("a small part that replaces more than a log entry holds is taken in piece by piece")
     func large() throws {
         let (cluster, sample) = try Self.cluster()
-        cluster.deliver(.pauseReplication(to: [RegionID(0)]), to: 1)
+        cluster.deliverEvent(.pauseReplication(to: [RegionID(0)]), to: 1)
         // The stream tells what each item was.
         let items = (0..<22).map { Requests.item("k\($0)", value: 1, padding: 400_000) }
         for item in items { cluster.insist(Requests.put("music", item), of: 1) }

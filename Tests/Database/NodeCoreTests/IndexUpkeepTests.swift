@@ -27,12 +27,12 @@ import Testing
     }
 
     private func put(_ random: inout SplitMix64) -> DynamoAPI.Operation {
-        let name = "item-\(random.below(40))"
-        guard random.below(5) > 0 else { return Requests.delete("music", Requests.key(name)) }
-        var item = Requests.item(name, value: Int(random.below(1_000)))
-        if random.below(5) > 0 {
-            let group = AttributeValue.string(Array("g\(random.below(4))".utf8))
-            item = item.setting(Self.group.name, group)
+        let name = "item-\(random.next(below: 40))"
+        guard random.next(below: 5) > 0 else { return Requests.delete("music", Requests.key(name)) }
+        var item = Requests.item(name, value: Int(random.next(below: 1_000)))
+        if random.next(below: 5) > 0 {
+            let group = AttributeValue.string(Array("g\(random.next(below: 4))".utf8))
+            item = item.settingAttribute(Self.group.name, to: group)
         }
         return Requests.put("music", item)
     }
@@ -83,9 +83,9 @@ import Testing
         cluster.insist(.table(.create(request)), of: 0)
         #expect(cluster.run(within: .seconds(9)) { cluster.isActive("music", in: 0) } != nil)
         let item = Requests.item("large", value: 1, padding: 390_000)
-            .setting(Self.group.name, .string([0x67]))
+            .settingAttribute(Self.group.name, to: .string([0x67]))
         let leader = cluster.leader(of: "music", partition: 0) ?? 0
-        cluster.send(Requests.put("music", item), of: leader) { _ in }
+        cluster.send(Requests.put("music", item), toNode: leader) { _ in }
         func reached() -> Int {
             let now = cluster.now
             let lags = cluster.machines[leader].process?.loop.node.reporter.indexLag(
@@ -117,13 +117,13 @@ import Testing
             nemesis.start()
             var random = SplitMix64(seed: seed)
             for round in 0..<300 {
-                cluster.send(self.put(&random), of: Int(random.below(3))) { _ in }
+                cluster.send(self.put(&random), toNode: Int(random.next(below: 3))) { _ in }
                 cluster.run(for: .milliseconds(40))
                 guard round == 100 || round == 200 else { continue }
                 var update = UpdateTableRequest(table: "music")
                 update.indexUpdates =
                     round == 100 ? [.create(Self.index("second"))] : [.delete("second")]
-                cluster.send(.table(.update(update)), of: Int(random.below(3))) { _ in }
+                cluster.send(.table(.update(update)), toNode: Int(random.next(below: 3))) { _ in }
             }
             nemesis.stop()
             let took = cluster.run(within: .seconds(20)) { self.isInStep(cluster, 0) }
@@ -141,8 +141,8 @@ import Testing
         var done = 0
         for number in 0..<items {
             let item = Requests.item("item-\(number)", value: number)
-                .setting(Self.group.name, .string(Array("g".utf8)))
-            cluster.send(Requests.put("music", item), of: 0) { if $0.isSuccess { done += 1 } }
+                .settingAttribute(Self.group.name, to: .string(Array("g".utf8)))
+            cluster.send(Requests.put("music", item), toNode: 0) { if $0.isSuccess { done += 1 } }
         }
         #expect(cluster.run(within: .seconds(5)) { done == items } != nil)
         return cluster
@@ -176,7 +176,7 @@ import Testing
             ]
         )
         let start = cluster.now
-        let outcome = cluster.send(.query(query), of: 1)
+        let outcome = cluster.send(.query(query), toNode: 1)
         #expect(outcome.page != nil && cluster.now.since(start) < .milliseconds(500), "\(outcome)")
         #expect(cluster.violations == [])
     }
@@ -191,7 +191,7 @@ import Testing
         let cluster = self.table(plan, items: 0)
         for number in 0..<120 {
             let item = Requests.item("item-\(number)", value: number, padding: 60_000)
-                .setting(Self.group.name, .string(Array("g".utf8)))
+                .settingAttribute(Self.group.name, to: .string(Array("g".utf8)))
             cluster.insist(Requests.put("music", item), of: 0)
         }
         cluster.insist(Requests.addReplica("music", 1), of: 0)
@@ -213,11 +213,11 @@ import Testing
         let cluster = self.table(plan, items: 5)
         cluster.insist(Requests.addReplica("music", 1), of: 0)
         let took = cluster.run(within: .seconds(20)) {
-            let replicas = cluster.send(.table(.describe("music")), of: 0).table?.replicas ?? []
+            let replicas = cluster.send(.table(.describe("music")), toNode: 0).table?.replicas ?? []
             return replicas.count == 2 && replicas.allSatisfy { $0.status == .active }
         }
         #expect(took != nil)
-        let found = cluster.send(Requests.get("music", Requests.key("item-1")), of: 4)
+        let found = cluster.send(Requests.get("music", Requests.key("item-1")), toNode: 4)
         #expect(found.item?.value == 1, "\(found)")
         self.change(.delete("first"), cluster)
         cluster.run(for: .seconds(15))
@@ -244,7 +244,7 @@ import Testing
                 statuses() == Array(repeating: .active, count: 6)
             }
             let item = Requests.item("item-\(round)", value: 0)
-                .setting(Self.group.name, .string(Array("h".utf8)))
+                .settingAttribute(Self.group.name, to: .string(Array("h".utf8)))
             cluster.insist(Requests.put("music", item), of: 0)
             cluster.run(for: .milliseconds(100))
             self.change(.delete("second"), cluster)
@@ -274,7 +274,7 @@ import Testing
         }
         for number in 0..<100 {
             let item = Requests.item("item-\(number)", value: 1)
-                .setting(Self.group.name, .string(Array("g\(number)".utf8)))
+                .settingAttribute(Self.group.name, to: .string(Array("g\(number)".utf8)))
             cluster.insist(Requests.put("music", item), of: 0)
             cluster.run(for: .milliseconds(10))
         }
@@ -315,10 +315,10 @@ import Testing
         cluster.insist(self.create("music"), of: 0)
         cluster.run(for: .seconds(1))
         var random = SplitMix64(seed: 3)
-        for _ in 0..<30 { _ = cluster.send(self.put(&random), of: 0) }
+        for _ in 0..<30 { _ = cluster.send(self.put(&random), toNode: 0) }
         cluster.spread("music", to: 1..<2)
         for round in 0..<60 {
-            _ = cluster.send(self.put(&random), of: round % 2 == 0 ? 0 : plan.nodesPerRegion)
+            _ = cluster.send(self.put(&random), toNode: round % 2 == 0 ? 0 : plan.nodesPerRegion)
         }
         let took = cluster.run(within: .seconds(10)) {
             cluster.hasConverged(on: "music", in: 0..<2) && self.isInStep(cluster, 0)

@@ -54,7 +54,7 @@ struct InvariantTests {
             let facts = try #require(storage.journal.metadata(of: .catalog))
             #expect(facts.term > .zero && facts.last.index > .zero)
             if losesVote {
-                storage.journal.setVote(.zero, nil, of: .catalog)
+                storage.journal.setVote(term: .zero, candidate: nil, of: .catalog)
             } else {
                 storage.journal.resetLog(.catalog)
             }

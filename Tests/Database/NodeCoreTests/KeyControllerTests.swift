@@ -6,24 +6,24 @@ import Testing
 
 /// A table of two regions, each with a key of its own, as the region "here" sees it.
 @Suite("What a lost key means for a table") struct KeyControllerTests {
-    private static let own = KeyARN.arn("own", in: "here")
-    private static let other = KeyARN.arn("other", in: "there")
+    private static let own = KMSKeyARN.makeARN("own", in: "here")
+    private static let other = KMSKeyARN.makeARN("other", in: "there")
 
     /// So many seconds after a key was disabled; `status` is that of the other replica.
     private static func controller(
         lost key: String,
         after seconds: UInt64,
         _ status: ReplicaStatus = .active
-    ) -> TableKeyService {
+    ) -> TableKMSKeyService {
         var record = CatalogSamples.record("music", Requests.plain, .active)
-        var global = GlobalState(
+        var global = GlobalTableState(
             GlobalTableID(
                 region: RegionID(1),
                 table: TableID(1),
                 createdAt: WallTime(nanoseconds: 0)
             )
         )
-        global.add(RegionID(0), backfillSource: RegionID(1), at: WallTime(nanoseconds: 1))
+        global.addRegion(RegionID(0), backfillSource: RegionID(1), at: WallTime(nanoseconds: 1))
         for place in global.replicas.indices where global.replicas[place].region == RegionID(0) {
             global.replicas[place].status = status
         }
@@ -33,13 +33,13 @@ import Testing
         _ = catalog.apply(.createTable(record), at: 1)
         var book = KMSKeyStates()
         book.keys = [Self.own, Self.other]
-        book.losses[key] = KeyLoss(.disabled, since: WallTime(nanoseconds: 0))
+        book.losses[key] = KMSKeyOutage(.disabled, since: WallTime(nanoseconds: 0))
         let layout = ClusterLayout(regions: ["there", "here"], members: [])
         let now = WallTime(nanoseconds: seconds * 1_000_000_000)
-        return TableKeyService(book, catalog, layout, .real, now: now)
+        return TableKMSKeyService(book, catalog, layout, .real, now: now)
     }
 
-    private static func rejection(_ controller: TableKeyService, ofChangeTo key: String?) -> String? {
+    private static func rejection(_ controller: TableKMSKeyService, ofChangeTo key: String?) -> String? {
         var request = UpdateTableRequest(table: "music")
         request.encryption = Encryption(isEnabled: true, key: key)
         do throws(ServiceError) {
@@ -52,9 +52,9 @@ import Testing
 
     @Test("items are refused after five minutes, and only in the key's region") func items() {
         let read = Requests.get("music", Requests.key("a"))
-        #expect(Self.controller(lost: Self.own, after: 299).rejection(of: read) == nil)
-        #expect(Self.controller(lost: Self.own, after: 300).rejection(of: read) != nil)
-        #expect(Self.controller(lost: Self.other, after: 300).rejection(of: read) == nil)
+        #expect(Self.controller(lost: Self.own, after: 299).keyAccessError(of: read) == nil)
+        #expect(Self.controller(lost: Self.own, after: 300).keyAccessError(of: read) != nil)
+        #expect(Self.controller(lost: Self.other, after: 300).keyAccessError(of: read) == nil)
     }
 
     @Test("a replica is cut off after half an hour") func notice() {

@@ -22,7 +22,7 @@ import Testing
     private static let number = AttributeValue.number(DecimalNumber(1))
 
     private func rejection(_ operation: Operation) -> String? {
-        let outcome = Self.cluster().send(operation, of: 0)
+        let outcome = Self.cluster().send(operation, toNode: 0)
         guard let error = outcome.error, error.kind == .validation else { return nil }
         return error.message
     }

@@ -30,7 +30,7 @@ import Testing
     private func putExpired(_ count: Int, _ cluster: Cluster, at node: Int) {
         for number in 0..<count {
             let item = Requests.item("k\(number)", value: 1)
-                .setting(Array("e".utf8), .number(DecimalNumber(1_699_000_000)))
+                .settingAttribute(Array("e".utf8), to: .number(DecimalNumber(1_699_000_000)))
             cluster.insist(Requests.put("music", item), of: node)
         }
     }
@@ -68,9 +68,9 @@ import Testing
         var plan = Cluster.Plan(seed: 1)
         plan.tune = { $0.usesHybridClock = false }
         let cluster = Cluster.withTable("music", plan)
-        let ahead = cluster.inject(.regionClock(region: 0, by: 300_000_000_000))
+        let ahead = cluster.injectFault(.regionClock(region: 0, by: 300_000_000_000))
         self.putExpired(3, cluster, at: 0)
-        cluster.heal(ahead)
+        cluster.healFault(ahead)
         self.expire(true, cluster, at: 0)
         cluster.run(for: .seconds(130))
         #expect(cluster.held(of: "music", at: 0) == 3)

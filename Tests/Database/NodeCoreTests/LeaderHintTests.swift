@@ -19,10 +19,10 @@ import Testing
         let item = Requests.item("song", value: 1)
         cluster.insist(Requests.put("music", item), of: 0)
         let first = try #require(cluster.leader(of: "music", partition: 0))
-        cluster.crash(first)
+        cluster.crashNode(first)
         let next = { cluster.leader(of: "music", partition: 0) }
         #expect(cluster.run(within: .seconds(10)) { next() != nil } != nil)
-        cluster.start(first)
+        cluster.startNode(first)
         cluster.run(for: .milliseconds(300))
         #expect(next() != first, "it does not lead again yet")
 
@@ -36,7 +36,7 @@ import Testing
         for read in reads {
             for machine in cluster.machines.indices {
                 var outcome: Outcome?
-                cluster.send(read, of: machine) { outcome = $0 }
+                cluster.send(read, toNode: machine) { outcome = $0 }
                 let took = cluster.run(within: .milliseconds(200)) { outcome != nil }
                 #expect(took != nil && outcome?.isSuccess == true, "node \(machine)")
             }

@@ -10,7 +10,7 @@ import Testing
 
     private func relieve(_ node: Int, for span: Nanoseconds, _ cluster: Cluster) {
         let event = Event.drain(NodeID(UInt16(node)), until: cluster.now + span)
-        for told in cluster.machines.indices { cluster.deliver(event, to: told) }
+        for told in cluster.machines.indices { cluster.deliverEvent(event, to: told) }
     }
 
     @Test("leads nothing, and its end fails no write", arguments: 0..<3)
@@ -25,7 +25,7 @@ import Testing
         self.relieve(node, for: .seconds(60), cluster)
         // Well before a hand-over is given up.
         #expect(cluster.run(within: .milliseconds(200)) { self.leads(node, cluster) == 0 } != nil)
-        cluster.crash(node)
+        cluster.crashNode(node)
         let before = clients.map(\.acknowledged)
         // Less than a lease: nobody waits for an election.
         cluster.run(for: .milliseconds(200))
@@ -47,7 +47,7 @@ import Testing
         #expect(cluster.run(within: .seconds(1)) { self.leads(node, cluster) == 0 } != nil)
         for client in clients { client.start(writers: 1, readers: 0) }
         cluster.run(for: .milliseconds(20))
-        cluster.crash(node)
+        cluster.crashNode(node)
         cluster.run(for: .milliseconds(20))
         #expect(clients.map(\.unknown) == clients.map { _ in 0 })
         #expect(clients.contains { $0.acknowledged > 0 })

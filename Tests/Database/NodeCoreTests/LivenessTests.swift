@@ -15,21 +15,21 @@ import Testing
     func leasesEndBeforePromises() {
         for seed in 0..<200 as Range<UInt64> {
             var random = SplitMix64(seed: seed)
-            var leader = Liveness(peers: [Self.follower], now: self.instant(0))
-            var follower = Liveness(peers: [Self.leader], now: self.instant(0))
+            var leader = PeerLiveness(peers: [Self.follower], now: self.instant(0))
+            var follower = PeerLiveness(peers: [Self.leader], now: self.instant(0))
             var heartbeats: [(at: UInt64, sentAt: UInt64)] = []
             var responses: [(at: UInt64, sentAt: UInt64)] = []
             var arrival: UInt64 = 0
             for time in 0..<4_000 as Range<UInt64> {
                 let now = self.instant(time)
                 if time % 60 == 0, !random.chance(1, outOf: 3) {
-                    arrival = max(arrival, time + random.below(300))
+                    arrival = max(arrival, time + random.next(below: 300))
                     heartbeats.append((arrival, time))
                 }
                 while let first = heartbeats.first, first.at <= time {
                     heartbeats.removeFirst()
                     _ = follower.recordHeartbeat(from: Self.leader, boot: 1, now: now)
-                    responses.append((time + random.below(300), first.sentAt))
+                    responses.append((time + random.next(below: 300), first.sentAt))
                 }
                 for response in responses where response.at == time {
                     leader.recordHeartbeatResponse(
@@ -50,20 +50,20 @@ import Testing
 
     @Test("a leader that is followed before it greets again can be lost again")
     func lostTwice() {
-        var follower = Liveness(peers: [Self.leader], now: self.instant(0))
-        follower.connected(Self.leader)
+        var follower = PeerLiveness(peers: [Self.leader], now: self.instant(0))
+        follower.markConnected(Self.leader)
         let silence = NodeTiming.failureTimeout / .milliseconds(1)
-        #expect(follower.newlyLost(now: self.instant(silence + 1)) == [Self.leader])
-        #expect(follower.newlyLost(now: self.instant(silence + 500)).isEmpty)
-        follower.recordFollowing(Self.leader, now: self.instant(1_500))
-        #expect(follower.newlyLost(now: self.instant(1_501)).isEmpty)
+        #expect(follower.detectLostNodes(now: self.instant(silence + 1)) == [Self.leader])
+        #expect(follower.detectLostNodes(now: self.instant(silence + 500)).isEmpty)
+        follower.recordFollowedLeader(Self.leader, now: self.instant(1_500))
+        #expect(follower.detectLostNodes(now: self.instant(1_501)).isEmpty)
         #expect(follower.isLost(Self.leader), "only a greeting brings it back")
-        #expect(follower.newlyLost(now: self.instant(1_501 + silence)) == [Self.leader])
-        #expect(follower.newlyLost(now: self.instant(9_000)).isEmpty)
+        #expect(follower.detectLostNodes(now: self.instant(1_501 + silence)) == [Self.leader])
+        #expect(follower.detectLostNodes(now: self.instant(9_000)).isEmpty)
     }
 
     @Test("a lease lasts from the greeting, not from its answer") func leaseCountsFromSending() {
-        var leader = Liveness(peers: [Self.follower], now: self.instant(0))
+        var leader = PeerLiveness(peers: [Self.follower], now: self.instant(0))
         leader.recordHeartbeatResponse(from: Self.follower, sentAt: self.instant(0), now: self.instant(300))
         let lease = (NodeTiming.lease - NodeTiming.leaseMargin) / .milliseconds(1)
         #expect(leader.holdsLease(from: Self.follower, now: self.instant(lease - 1)))
@@ -76,7 +76,7 @@ import Testing
 
     @Test("what acknowledges a greeting without a claim promises nothing")
     func unclaimedHeartbeatsGiveNoLease() {
-        var leader = Liveness(peers: [Self.follower], now: self.instant(0))
+        var leader = PeerLiveness(peers: [Self.follower], now: self.instant(0))
         leader.recordLeaselessHeartbeat(now: self.instant(1_000))
         leader.recordHeartbeatResponse(
             from: Self.follower,
@@ -96,22 +96,22 @@ import Testing
     @Test("a started node keeps quiet for a lease, because it may have promised before")
     func startsQuiet() {
         let lease = NodeTiming.lease / .milliseconds(1)
-        let started = Liveness(peers: [Self.leader], now: self.instant(0))
+        let started = PeerLiveness(peers: [Self.leader], now: self.instant(0))
         #expect(started.hasGrantedLease(to: nil, now: self.instant(lease - 1)))
         #expect(!started.hasGrantedLease(to: nil, now: self.instant(lease)))
-        let alone = Liveness(peers: [], now: self.instant(0))
+        let alone = PeerLiveness(peers: [], now: self.instant(0))
         #expect(!alone.hasGrantedLease(to: nil, now: self.instant(0)))
     }
 
     @Test("a silent node is lost once, after the silence; one that greets again has returned")
     func losesSilentNodes() {
-        var liveness = Liveness(peers: [Self.leader], now: self.instant(0))
-        liveness.connected(Self.leader)
+        var liveness = PeerLiveness(peers: [Self.leader], now: self.instant(0))
+        liveness.markConnected(Self.leader)
         #expect(liveness.recordHeartbeat(from: Self.leader, boot: 4, now: self.instant(1_000)) == .none)
         let silence = NodeTiming.failureTimeout / .milliseconds(1)
-        #expect(liveness.newlyLost(now: self.instant(1_000 + silence)).isEmpty)
-        #expect(liveness.newlyLost(now: self.instant(1_001 + silence)) == [Self.leader])
-        #expect(liveness.newlyLost(now: self.instant(1_002 + silence)).isEmpty)
+        #expect(liveness.detectLostNodes(now: self.instant(1_000 + silence)).isEmpty)
+        #expect(liveness.detectLostNodes(now: self.instant(1_001 + silence)) == [Self.leader])
+        #expect(liveness.detectLostNodes(now: self.instant(1_002 + silence)).isEmpty)
         #expect(liveness.isLost(Self.leader))
         let back = self.instant(5_000)
         #expect(liveness.recordHeartbeat(from: Self.leader, boot: 4, now: back) == .returned)
@@ -122,16 +122,16 @@ import Testing
     @Test("a node whose stream broke is lost as soon as the promise to it ran out")
     func losesDisconnectedNodes() {
         let lease = NodeTiming.lease / .milliseconds(1)
-        var liveness = Liveness(peers: [Self.leader], now: self.instant(0))
-        liveness.connected(Self.leader)
+        var liveness = PeerLiveness(peers: [Self.leader], now: self.instant(0))
+        liveness.markConnected(Self.leader)
         _ = liveness.recordHeartbeat(from: Self.leader, boot: 1, now: self.instant(1_000))
-        liveness.disconnected(Self.leader, now: self.instant(0))
-        #expect(liveness.newlyLost(now: self.instant(1_000 + lease - 1)).isEmpty)
-        #expect(liveness.newlyLost(now: self.instant(1_000 + lease)) == [Self.leader])
+        liveness.markDisconnected(Self.leader, now: self.instant(0))
+        #expect(liveness.detectLostNodes(now: self.instant(1_000 + lease - 1)).isEmpty)
+        #expect(liveness.detectLostNodes(now: self.instant(1_000 + lease)) == [Self.leader])
     }
 
     @Test("nodes of other regions are not watched") func ignoresStrangers() {
-        var liveness = Liveness(peers: [Self.leader], now: self.instant(0))
+        var liveness = PeerLiveness(peers: [Self.leader], now: self.instant(0))
         #expect(liveness.recordHeartbeat(from: NodeID(9), boot: 1, now: self.instant(0)) == .none)
         #expect(liveness[NodeID(9)] == nil)
         #expect(!liveness.holdsLease(from: NodeID(9), now: self.instant(0)))

@@ -26,8 +26,8 @@ import Testing
         plan.tune = {
             $0.logRetained = Self.retained
             // Streams keep the log as well, for a while.
-            $0.shards.ageMax = .seconds(5)
-            $0.shards.keptFor = .seconds(5)
+            $0.shardLimits.ageMax = .seconds(5)
+            $0.shardLimits.keptFor = .seconds(5)
         }
         let cluster = Cluster.withTable("music", plan)
         cluster.spread("music", to: 1..<2)

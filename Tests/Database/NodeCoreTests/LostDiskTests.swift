@@ -19,7 +19,7 @@ import Testing
     /// A node's disk is lost, and its process starts again without it.
     private func wipe(_ cluster: Cluster, _ machine: Int) {
         cluster.loseDisk(machine)
-        cluster.start(machine)
+        cluster.startNode(machine)
     }
 
     @Test("a late welcome by a former leader names the node as its region knows it")
@@ -34,13 +34,13 @@ import Testing
                 welcomes += 1
                 // The first leader falls silent with its word on the way; the word of the next one
                 // is later still.
-                if welcomes == 1 { cluster.after(.zero) { cluster.pause(from) } }
+                if welcomes == 1 { cluster.schedule(after: .zero) { cluster.pauseNode(from) } }
                 cluster.setLatency(from: from, to: to, .seconds(welcomes == 1 ? 3 : 6))
                 return true
             }
             self.wipe(cluster, lost)
             cluster.run(for: .seconds(4))
-            for machine in 0..<5 { cluster.resume(machine) }
+            for machine in 0..<5 { cluster.resumeNode(machine) }
             let whole = cluster.run(within: .seconds(30)) { cluster.isFullyReplicated(0) }
             #expect(whole != nil && welcomes > 1, "SEED=\(seed), \(welcomes) welcomes")
             #expect(cluster.violations == [])
@@ -54,19 +54,19 @@ import Testing
             cluster.run(for: .seconds(2))
             let leader = try #require(cluster.catalogLeader(knownTo: 0))
             let follower = (leader + 1) % 3
-            cluster.crash(follower)
+            cluster.crashNode(follower)
             cluster.run(for: .seconds(1))
             // The follower is told who leads before that one greets.
             cluster.filter = { message, from, to in
                 guard case .heartbeat = message else { return true }
                 return from != leader || to != follower
             }
-            cluster.start(follower)
+            cluster.startNode(follower)
             cluster.run(for: .milliseconds(100))
             cluster.loseDisk(leader)
             cluster.run(for: .milliseconds(200))
             cluster.filter = nil
-            cluster.start(leader)
+            cluster.startNode(leader)
             let whole = cluster.run(within: .seconds(30)) { cluster.isFullyReplicated(0) }
             #expect(whole != nil, "SEED=\(seed)")
             #expect(cluster.violations == [])
@@ -88,9 +88,9 @@ import Testing
             cluster.run(for: .seconds(3))
             cluster.loseDisk(1)
             cluster.run(for: .seconds(2))
-            #expect(cluster.send(Requests.create("films"), of: 3).isSuccess, "SEED=\(seed)")
+            #expect(cluster.send(Requests.create("films"), toNode: 3).isSuccess, "SEED=\(seed)")
             cluster.filter = nil
-            cluster.start(1)
+            cluster.startNode(1)
             let whole = cluster.run(within: .seconds(30)) { cluster.isFullyReplicated(0) }
             #expect(whole != nil, "SEED=\(seed)")
             #expect(cluster.violations == [])
@@ -108,7 +108,7 @@ import Testing
             let hasStandIn = cluster.run(within: .seconds(10)) {
                 cluster.catalogMembers(knownTo: 0)?.voters.contains { $0.node == NodeID(3) } == true
             }
-            cluster.start(1)
+            cluster.startNode(1)
             let isBack = cluster.run(within: .seconds(5)) {
                 cluster.catalogMembers(knownTo: 1)?.learners.contains {
                     $0 == ReplicaID(node: NodeID(1), incarnation: 3)
@@ -121,10 +121,10 @@ import Testing
             cluster.loseDisk(1)
             cluster.loseDisk(3)
             cluster.run(for: .seconds(1))
-            cluster.start(1)
-            cluster.start(3)
+            cluster.startNode(1)
+            cluster.startNode(3)
             cluster.run(for: .seconds(3))
-            #expect(cluster.send(Requests.create("films"), of: 0).isSuccess, "SEED=\(seed)")
+            #expect(cluster.send(Requests.create("films"), toNode: 0).isSuccess, "SEED=\(seed)")
             #expect(cluster.violations == [])
         }
     }
@@ -135,8 +135,8 @@ import Testing
         cluster.run(for: .seconds(2))
         cluster.loseDisk(0)
         cluster.loseDisk(1)
-        cluster.start(0)
-        cluster.start(1)
+        cluster.startNode(0)
+        cluster.startNode(1)
         cluster.run(for: .seconds(7))
         let now = cluster.now
         let process = try #require(cluster.machines[2].process)
@@ -158,9 +158,9 @@ import Testing
             let cluster = self.cluster(seed)
             cluster.run(for: .seconds(20))
             let began = cluster.now
-            cluster.crash(0)
+            cluster.crashNode(0)
             cluster.run(for: .milliseconds(100))
-            cluster.crash(1)
+            cluster.crashNode(1)
             for _ in 0..<30 {
                 cluster.run(for: .milliseconds(100))
                 let process = try #require(cluster.machines[2].process)
@@ -196,7 +196,7 @@ import Testing
                 table: table
             )
             let tags = [Tag(key: "round", value: "\(value)")]
-            cluster.send(.table(.option(.tag(resource, tags))), of: leader) { outcome in
+            cluster.send(.table(.option(.tag(resource, tags))), toNode: leader) { outcome in
                 #expect(outcome.isSuccess, "\(outcome)")
                 if isRunning { tag(table, value + 1) }
             }
@@ -227,11 +227,11 @@ import Testing
             var losses = 0
             var rejections = 0
             for _ in 0..<400 {
-                cluster.run(for: .milliseconds(10 + cluster.random.below(60)))
-                let machine = Int(cluster.random.below(UInt64(machines.count)))
+                cluster.run(for: .milliseconds(10 + cluster.random.next(below: 60)))
+                let machine = Int(cluster.random.next(below: UInt64(machines.count)))
                 // An empty disk can be lost again at any time.
                 let isEmpty = cluster.machines[machine].incarnation == 0
-                if isEmpty || cluster.survives(losing: machine) {
+                if isEmpty || cluster.canSafelyWipe(node: machine) {
                     losses += 1
                     self.wipe(cluster, machine)
                 } else {

@@ -60,9 +60,9 @@ import Testing
             cluster.run(for: .seconds(3))
             let isUnfounded = Self.tables.contains { !cluster.isActive($0, at: 0) }
             #expect(isUnfounded, "SEED=\(seed)")
-            cluster.start(3)
+            cluster.startNode(3)
             cluster.run(for: .seconds(seed))
-            cluster.start(4)
+            cluster.startNode(4)
             let took = cluster.run(within: .seconds(30)) {
                 Self.tables.allSatisfy { cluster.isActive($0, in: 0) }
                     && self.areLed(cluster, 0..<5)
@@ -90,7 +90,7 @@ import Testing
             cluster.run(for: .seconds(5))
             // Some have lost a majority themselves.
             let living = Self.tables.filter {
-                cluster.send(Requests.get($0, Requests.key("a")), of: 0).isSuccess
+                cluster.send(Requests.get($0, Requests.key("a")), toNode: 0).isSuccess
             }
             #expect(living.count > 1, "SEED=\(seed)")
             for table in living {
@@ -101,8 +101,8 @@ import Testing
             cluster.run(for: .seconds(3))
             let isUnfounded = living.contains { self.served(cluster, $0) != 1 }
             #expect(isUnfounded, "SEED=\(seed)")
-            cluster.start(3)
-            cluster.start(4)
+            cluster.startNode(3)
+            cluster.startNode(4)
             let took = cluster.run(within: .seconds(30)) {
                 living.allSatisfy { self.served(cluster, $0) == 1 }
             }
@@ -124,14 +124,14 @@ import Testing
 
     /// How many items the index of a table gives, nil before it serves.
     private func served(_ cluster: Cluster, _ table: String, of node: Int = 0) -> Int? {
-        let shown = cluster.send(.table(.describe(table)), of: node).table?.globals.first
+        let shown = cluster.send(.table(.describe(table)), toNode: node).table?.globals.first
         guard shown?.status == .active else { return nil }
         var request = QueryRequest(table: table, keyCondition: Array("v = :v".utf8))
         request.index = "by-value"
         request.bindings = ExpressionBindings(
             values: [ValueBinding(placeholder: Array(":v".utf8), value: .number(DecimalNumber(1)))]
         )
-        return cluster.send(.query(request), of: node).page?.items?.count
+        return cluster.send(.query(request), toNode: node).page?.items?.count
     }
 
     @Test("a new region that lost half of what it was given is given everything") func replica() {
@@ -143,7 +143,7 @@ import Testing
                 cluster.insist(Requests.put("music", item), of: number % 2 * 10)
             }
             // What is written in the third region now reaches the second from there alone.
-            for from in 10..<15 { for to in 0..<5 { cluster.cut(from: from, to: to) } }
+            for from in 10..<15 { for to in 0..<5 { cluster.cutLink(from: from, to: to) } }
             for number in 0..<20 {
                 cluster.insist(
                     Requests.put("music", Requests.item("late-\(number)", value: number)),
@@ -168,15 +168,15 @@ import Testing
             cluster.loseDisk(8)
             cluster.loseDisk(9)
             cluster.run(for: .seconds(5))
-            cluster.start(8)
-            cluster.start(9)
+            cluster.startNode(8)
+            cluster.startNode(9)
             cluster.run(for: .seconds(5))
             cluster.filter = nil
             let took = cluster.run(within: .seconds(60)) { cluster.isActive("music", in: 1) }
             #expect(took != nil, "SEED=\(seed)")
             let missing = (0..<60).filter { number in
                 let get = Requests.get("music", Requests.key("item-\(number)"))
-                return cluster.send(get, of: 5).item?.value != number
+                return cluster.send(get, toNode: 5).item?.value != number
             }
             #expect(missing == [], "SEED=\(seed)")
             cluster.healAll()
@@ -211,8 +211,8 @@ import Testing
             // Not asked within the expectation, which would print the whole cluster.
             let isActive = cluster.isActive("music", in: 1)
             #expect(!isActive, "SEED=\(seed)")
-            cluster.start(8)
-            cluster.start(9)
+            cluster.startNode(8)
+            cluster.startNode(9)
             let took = cluster.run(within: .seconds(60)) {
                 cluster.isActive("music", in: 1) && cluster.hasConverged(on: "music", in: 0..<2)
             }
@@ -236,7 +236,7 @@ import Testing
                 cluster.insist(Requests.put(table, Requests.item("a", value: 1)), of: 0)
             }
             for machine in cluster.machines {
-                cluster.deliver(.pauseReplication(to: [RegionID(1)]), to: machine.index)
+                cluster.deliverEvent(.pauseReplication(to: [RegionID(1)]), to: machine.index)
             }
             for table in Self.tables { cluster.insist(Requests.addReplica(table, 1), of: 0) }
             cluster.run(for: .seconds(3))
@@ -244,10 +244,10 @@ import Testing
             cluster.loseDisk(9)
             cluster.run(for: .seconds(1))
             for machine in cluster.machines where machine.isAlive {
-                cluster.deliver(.pauseReplication(to: []), to: machine.index)
+                cluster.deliverEvent(.pauseReplication(to: []), to: machine.index)
             }
-            cluster.start(8)
-            cluster.start(9)
+            cluster.startNode(8)
+            cluster.startNode(9)
             let took = cluster.run(within: .seconds(60)) {
                 Self.tables.allSatisfy {
                     cluster.isActive($0, in: 1) && self.served(cluster, $0, of: 5) == 1
@@ -269,8 +269,8 @@ import Testing
             #expect(isShared, "SEED=\(seed)")
             cluster.loseDisk(3)
             cluster.loseDisk(4)
-            cluster.start(3)
-            cluster.start(4)
+            cluster.startNode(3)
+            cluster.startNode(4)
             cluster.run(for: .seconds(5))
             cluster.insist(Requests.addReplica("music", 2), of: 0)
             let took = cluster.run(within: .seconds(60)) {
@@ -288,7 +288,7 @@ import Testing
         self.fill(cluster, items: 60)
         for machine in 0..<10 {
             cluster.loseDisk(machine)
-            cluster.start(machine)
+            cluster.startNode(machine)
             cluster.run(for: .seconds(5))
         }
         var joined: Set<HybridTimestamp> = []
@@ -318,8 +318,8 @@ import Testing
             // As long as nobody has seen what is left there, it may hold what others lack.
             let isThere = cluster.status(of: "music", at: 0) != nil
             #expect(isThere, "SEED=\(seed)")
-            cluster.start(3)
-            cluster.start(4)
+            cluster.startNode(3)
+            cluster.startNode(4)
             let isGone = cluster.run(within: .seconds(30)) {
                 cluster.status(of: "music", at: 0) == nil && cluster.isActive("music", in: 1)
             }
@@ -335,14 +335,14 @@ import Testing
             plan.tune = { $0.logRetained = 4 }
             let cluster = Cluster(plan)
             cluster.run(for: .seconds(2))
-            cluster.crash(3)
+            cluster.crashNode(3)
             for table in Self.tables {
                 cluster.insist(Requests.create(table), of: 0)
                 cluster.insist(Requests.put(table, Requests.item("a", value: 1)), of: 0)
             }
             cluster.loseDisk(4)
             cluster.run(for: .seconds(1))
-            cluster.start(4)
+            cluster.startNode(4)
             let isBack = cluster.run(within: .seconds(10)) { cluster.machines[4].incarnation == 2 }
             #expect(isBack != nil, "SEED=\(seed)")
             // So much happens that the late one is given the catalog as a whole.
@@ -352,20 +352,20 @@ import Testing
                 guard case .raft(let group, _, _, _) = message, to == 3 else { return true }
                 return group == .catalog
             }
-            cluster.start(3)
+            cluster.startNode(3)
             let version = cluster.machines[0].process?.loop.node.catalogVersion ?? 0
             let isLevel = cluster.run(within: .seconds(20)) {
                 (cluster.machines[3].process?.loop.node.catalogVersion ?? 0) >= version
             }
             #expect(isLevel != nil, "SEED=\(seed)")
-            cluster.crash(2)
+            cluster.crashNode(2)
             cluster.filter = nil
             cluster.run(for: .seconds(10))
             for table in Self.tables {
-                let outcome = cluster.send(Requests.get(table, Requests.key("a")), of: 3)
+                let outcome = cluster.send(Requests.get(table, Requests.key("a")), toNode: 3)
                 #expect(!outcome.isSuccess || outcome.item?.value == 1, "SEED=\(seed), \(table)")
             }
-            cluster.start(2)
+            cluster.startNode(2)
             for table in Self.tables {
                 let read = cluster.insist(Requests.get(table, Requests.key("a")), of: 3)
                 #expect(read.item?.value == 1, "SEED=\(seed), \(table)")

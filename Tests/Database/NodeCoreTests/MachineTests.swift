@@ -35,13 +35,13 @@ import Testing
     func conflict(fault: Fault, isBetweenWrites: Bool) throws {
         let cluster = Self.twoRegions()
         cluster.run(for: .seconds(20))
-        let cut = cluster.inject(.regionIsolate(region: 0))
-        if !isBetweenWrites { cluster.heal(cluster.inject(fault)) }
+        let cut = cluster.injectFault(.regionIsolate(region: 0))
+        if !isBetweenWrites { cluster.healFault(cluster.injectFault(fault)) }
         cluster.insist(Requests.put("music", Requests.item("a", value: 1)), of: 0)
-        if isBetweenWrites { cluster.heal(cluster.inject(fault)) }
+        if isBetweenWrites { cluster.healFault(cluster.injectFault(fault)) }
         cluster.insist(Requests.put("music", Requests.item("a", value: 2)), of: 3)
-        let healedAt = cluster.machines[0].clock.now(cluster.now)
-        cluster.heal(cut)
+        let healedAt = cluster.machines[0].clock.time(at: cluster.now)
+        cluster.healFault(cut)
         #expect(cluster.run(within: .seconds(5)) { cluster.hasConverged(on: "music", in: 0..<2) } != nil)
         cluster.run(for: .seconds(1))
         let conflicts = try Self.conflicts(cluster)
@@ -56,7 +56,7 @@ import Testing
 
     /// The tombstones on the disks of all nodes.
     private static func tombstones(_ cluster: Cluster) -> Int {
-        cluster.machines.indices.reduce(0) { $0 + cluster.tombstones(of: "music", on: $1) }
+        cluster.machines.indices.reduce(0) { $0 + cluster.tombstoneCount(of: "music", on: $1) }
     }
 
     @Test(
@@ -69,18 +69,18 @@ import Testing
         let cluster = Self.twoRegions()
         cluster.insist(Requests.put("music", Requests.item("a", value: 1)), of: 0)
         cluster.run(for: .seconds(1))
-        let pause = cluster.inject(.pauseReplication(from: 1, to: 0))
+        let pause = cluster.injectFault(.pauseReplication(from: 1, to: 0))
         cluster.insist(Requests.put("music", Requests.item("a", value: 2)), of: 3)
         cluster.insist(Requests.delete("music", Requests.key("a")), of: 0)
-        _ = cluster.inject(fault)
+        _ = cluster.injectFault(fault)
         // A leader that is new goes through its tombstones at once.
         cluster.run(for: .milliseconds(200))
-        cluster.heal(cluster.inject(.regionCrash(region: 0)))
+        cluster.healFault(cluster.injectFault(.regionCrash(region: 0)))
         cluster.run(for: .seconds(10))
-        cluster.heal(pause)
+        cluster.healFault(pause)
         cluster.run(for: .seconds(3))
         for machine in [0, 3] {
-            let read = cluster.send(Requests.get("music", Requests.key("a")), of: machine)
+            let read = cluster.send(Requests.get("music", Requests.key("a")), toNode: machine)
             #expect(read.isSuccess && read.item == nil, "\(machine): \(read)")
         }
     }
@@ -92,11 +92,11 @@ import Testing
         cluster.insist(Requests.delete("music", Requests.key("a")), of: 0)
         cluster.run(for: .seconds(1))
         #expect(Self.tombstones(cluster) == 6)
-        cluster.heal(cluster.inject(.reboot(away: 9 * Self.night, uptime: 1)))
+        cluster.healFault(cluster.injectFault(.reboot(away: 9 * Self.night, uptime: 1)))
         let dropped = cluster.run(within: .seconds(20), every: .milliseconds(10)) {
             for machine in [0, 3] {
                 let put = Requests.put("music", Requests.item("b\(machine)", value: 1))
-                cluster.send(put, of: machine) { _ in }
+                cluster.send(put, toNode: machine) { _ in }
             }
             return Self.tombstones(cluster) == 0
         }

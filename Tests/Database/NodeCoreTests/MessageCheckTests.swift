@@ -87,7 +87,7 @@ import Testing
         )
     }
 
-    private static func page(_ first: Token, _ last: Token, after: [UInt8]?) -> NodeCore.Message {
+    private static func page(_ first: HashToken, _ last: HashToken, after: [UInt8]?) -> NodeCore.Message {
         let range = ScanRange(
             keys: KeyRange(first: first, last: last),
             after: after,
@@ -106,7 +106,7 @@ import Testing
         #expect(Self.fault(Self.respond(leader: 3, destination: 1)) == nil)
         #expect(Self.fault(.globalTable(.checkName(call: 1, from: far, table: "t"))) == .node)
         let report = { (region: UInt8, joined: HybridTimestamp) in
-            let report = PartitionReport(.filled, Self.group, to: RegionID(region), since: joined)
+            let report = PartitionProgressReport(.filled, Self.group, to: RegionID(region), since: joined)
             return NodeCore.Message.partitionReport(TableID(1), report)
         }
         #expect(Self.fault(report(1, Self.joined)) == nil)
@@ -162,7 +162,7 @@ import Testing
         #expect(Self.fault(Self.page(0, .max, after: Self.key)) == nil)
         let read = PartitionWork.read(keys: [Self.key, []], isConsistent: true)
         #expect(Self.fault(.work(call: 1, Self.group, read)) == .key)
-        let page = WorkResult.page(items: [], next: [1, 2], bytes: 0)
+        let page = PartitionWorkResult.page(items: [], next: [1, 2], bytes: 0)
         #expect(Self.fault(.workDone(call: 1, page)) == .key)
     }
 
@@ -177,7 +177,7 @@ import Testing
         #expect(Self.fault(try Self.batch(time: now, source: 4)) == .node)
         let other = HybridTimestamp(time: .max, region: RegionID(0))
         #expect(Self.fault(try Self.batch(time: now, others: [other])) == .timestamp)
-        let index = IndexBatch(
+        let index = IndexUpdateBatch(
             source: Self.group,
             extent: .backfill,
             changes: [IndexChange(key: Self.key, timestamp: other, image: nil)]
@@ -202,8 +202,8 @@ import Testing
     func globalTables() throws {
         for region in [1, 2] as [UInt8] {
             var record = try #require(CatalogSamples.records.first)
-            var global = GlobalState(Self.table)
-            global.add(RegionID(region), backfillSource: RegionID(0), at: Self.wall)
+            var global = GlobalTableState(Self.table)
+            global.addRegion(RegionID(region), backfillSource: RegionID(0), at: Self.wall)
             record.global = global
             let notice = GlobalTableSyncRequest.state(from: NodeID(1), record: record.encoded)
             #expect(Self.fault(.globalTable(notice)) == (region == 1 ? nil : .region))
@@ -275,7 +275,7 @@ import Testing
                     )
                 }
             pending += 1
-            cluster.send(operation, of: machine) { _ in pending -= 1 }
+            cluster.send(operation, toNode: machine) { _ in pending -= 1 }
         }
         _ = cluster.run(within: .seconds(20), until: { pending == 0 })
         cluster.run(for: .seconds(2))
@@ -296,22 +296,22 @@ import Testing
         var passed = 0
         var refused = 0
         for _ in 0..<6_000 {
-            let kind = samples[Int(random.below(UInt64(samples.count)))]
-            let sample = kind[Int(random.below(UInt64(kind.count)))]
+            let kind = samples[Int(random.next(below: UInt64(samples.count)))]
+            let sample = kind[Int(random.next(below: UInt64(kind.count)))]
             var bytes = sample.bytes
-            for _ in 0...random.below(2) { CodecTests.mutate(&bytes, &random) }
+            for _ in 0...random.next(below: 2) { CodecTests.mutate(&bytes, &random) }
             guard let message = try? CodecTests.message(bytes), !Self.isTrusted(message) else {
                 continue
             }
             let machine = cluster.machines[sample.to]
             let sender = NodeID(UInt16(sample.from))
-            let wall = machine.clock.now(cluster.now)
+            let wall = machine.clock.time(at: cluster.now)
             guard message.validationError(from: sender, in: cluster.plan.layout, wall: wall) == nil else {
                 refused += 1
                 continue
             }
             passed += 1
-            cluster.deliver(.message(message, from: sender), to: sample.to)
+            cluster.deliverEvent(.message(message, from: sender), to: sample.to)
             cluster.run(for: .microseconds(100))
         }
         cluster.run(for: .seconds(1))

@@ -20,7 +20,7 @@ enum MessageSamples {
             .survive(Self.group, log: 1 << 60),
             .partitionReport(
                 TableID(3),
-                PartitionReport(.survives, Self.group, in: RegionID(0), at: WallTime(seconds: 9))
+                PartitionProgressReport(.survives, Self.group, in: RegionID(0), at: WallTime(seconds: 9))
             ),
         ]
 
@@ -36,8 +36,8 @@ enum MessageSamples {
         ]
         return bodies.compactMap { body in
             var writer = ByteWriter()
-            writer.u8(70)
-            writer.string("music")
+            writer.writeU8(70)
+            writer.writeString("music")
             CatalogSamples.global.id.encode(into: &writer)
             KeyRange.whole.encode(into: &writer)
             return try? CodecTests.message(writer.bytes + [0, 1, 0, 3, 0, 2, 1] + body)
@@ -148,10 +148,10 @@ enum MessageSamples {
     private static let cost = WriteCost(
         units: 400,
         indexes: [
-            IndexUnits(index: "by-genre", isLocal: false, units: 2),
-            IndexUnits(index: "by-year", isLocal: true, units: 1),
+            IndexWriteUnits(index: "by-genre", isLocal: false, units: 2),
+            IndexWriteUnits(index: "by-year", isLocal: true, units: 1),
         ],
-        collection: 1 << 40
+        collectionBytes: 1 << 40
     )
 
     private static let table = GlobalTableID(
@@ -160,9 +160,9 @@ enum MessageSamples {
         createdAt: WallTime(nanoseconds: 1 << 60)
     )
     private static let version = VersionVector(HybridTimestamp(time: 3, region: RegionID(0)))
-        .replaced(by: HybridTimestamp(time: 9, region: RegionID(1)))
+        .successor(at: HybridTimestamp(time: 9, region: RegionID(1)))
 
-    private static let throttle = Throttle(
+    private static let throttle = ThrottlingReason(
         .write,
         .keyRange,
         isOnDemand: false,
@@ -170,8 +170,8 @@ enum MessageSamples {
         resource: "arn"
     )
 
-    private static var levels: CapacityUpdate.Entry {
-        var entry = CapacityUpdate.Entry(TableID(4), .write, total: -7, peak: 9_000)
+    private static var levels: TokenBucketSyncMessage.Entry {
+        var entry = TokenBucketSyncMessage.Entry(TableID(4), .write, total: -7, peak: 9_000)
         entry.ranges = [.init(ThrottleRangeID(Self.group, slice: 3), 1_000_000)]
         return entry
     }
@@ -182,22 +182,22 @@ enum MessageSamples {
         .partitionEnded(Self.group),
         .moveReport(Self.group, since: 9, isDone: true),
         .partitionLoad(PartitionLoadReport([.init(Self.group, LoadRate(reads: 5, writes: 7), bytes: 9)])),
-        .capacity(CapacityUpdate(.spending, [.init(TableID(4), .read, total: 500_000, peak: 0)])),
-        .capacity(CapacityUpdate(.levels, [Self.levels])),
+        .capacity(TokenBucketSyncMessage(.spending, [.init(TableID(4), .read, total: 500_000, peak: 0)])),
+        .capacity(TokenBucketSyncMessage(.levels, [Self.levels])),
         .workDone(call: 2, .throttled(Self.throttle)),
         .operationResponse(call: 2, .failure(ServiceError(Self.throttle))),
         .lineage(.parent(Self.group, of: PartitionID(9), .caughtUp)),
         .lineage(
             .retired(
                 Self.group,
-                RetiredDeliveryStatus(indexes: true, regions: false, triggers: [3]),
+                RetiredPartitionProgress(indexes: true, regions: false, triggers: [3]),
                 .conflicts
             )
         ),
         .statementRequest(call: 7, request: [1, 2]),
         .partitionReport(
             TableID(4),
-            PartitionReport(.passedOn, Self.group, to: RegionID(2), since: Self.version.timestamp)
+            PartitionProgressReport(.passedOn, Self.group, to: RegionID(2), since: Self.version.timestamp)
         ),
         .replicate(
             ReplicationBatch(

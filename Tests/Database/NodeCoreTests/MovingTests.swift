@@ -17,7 +17,7 @@ private struct Region {
         copies: Int = 3,
         partitions: Int = 12,
         isSlow: Bool = false,
-        bug: Primitives.Bug? = nil
+        bug: Primitives.InjectedBug? = nil
     ) {
         var plan = Cluster.Plan(seed: 1)
         plan.nodesPerRegion = nodes
@@ -67,7 +67,7 @@ private struct Region {
         self.wait("rest", location) { self.cluster.isFullyReplicated(0) && self.cluster.ringViolation == nil }
         let found = (0..<Self.items).count { number in
             let get = Requests.get("things", Requests.key("key-\(number)"))
-            return self.cluster.send(get, of: node).item?.value == number
+            return self.cluster.send(get, toNode: node).item?.value == number
         }
         #expect(found == Self.items, sourceLocation: location)
         #expect(self.cluster.violations == [], sourceLocation: location)
@@ -80,7 +80,7 @@ private struct Region {
         let region = Region(spares: 3)
         let cluster = region.cluster
         let after = cluster.plan.layout.ring(of: RegionID(0))
-        let planned = RingChange(
+        let planned = RingChangeImpact(
             cluster.machines[0].process!.loop.node.reporter.placedGroups,
             from: cluster.plan.layout.initialRing(of: RegionID(0)),
             to: after,
@@ -90,7 +90,7 @@ private struct Region {
             CounterClients(cluster, "things", "counter-\($0)", targets: [0, 1, 2])
         }
         for client in clients { client.start(writers: 1, readers: 1) }
-        cluster.changeNodes(NodeChange(adding: [3, 4, 5]))
+        cluster.changeMembership(NodeMembershipChange(adding: [3, 4, 5]))
         var atOnce = 0
         region.wait("rest") {
             atOnce = max(atOnce, region.status(0).inFlight.count)
@@ -116,13 +116,13 @@ private struct Region {
     func allReplaced(nodes: Int) {
         let region = Region(nodes: nodes, spares: nodes, copies: nodes)
         let new = Array(nodes..<2 * nodes)
-        region.cluster.changeNodes(NodeChange(adding: new, removing: Array(0..<nodes)))
+        region.cluster.changeMembership(NodeMembershipChange(adding: new, removing: Array(0..<nodes)))
         region.expectRest(at: nodes)
         #expect(region.status(nodes).members.filter(\.votes).map { Int($0.node.index) } == new)
         #expect((0..<nodes).allSatisfy { !region.cluster.machines[$0].isAlive })
         // A start reads the ring from the catalog, whatever the layout says by now.
-        for node in new { region.cluster.crash(node) }
-        for node in new { region.cluster.start(node) }
+        for node in new { region.cluster.crashNode(node) }
+        for node in new { region.cluster.startNode(node) }
         region.cluster.insist(Requests.create("later"), of: nodes)
         region.wait("a new table") { region.cluster.isActive("later", in: 0) }
         region.expectRest(at: nodes)
@@ -130,10 +130,10 @@ private struct Region {
 
     @Test("one node becomes three, and the region outlives it") func oneToThree() {
         let region = Region(nodes: 1, spares: 2)
-        region.cluster.changeNodes(NodeChange(adding: [1, 2]))
+        region.cluster.changeMembership(NodeMembershipChange(adding: [1, 2]))
         region.expectRest(at: 2)
         #expect(region.status(0).members.allSatisfy { $0.votes && $0.replicas == 12 })
-        region.cluster.crash(0)
+        region.cluster.crashNode(0)
         region.cluster.run(for: .seconds(2))
         region.cluster.insist(Requests.create("later"), of: 1)
         #expect(
@@ -142,10 +142,10 @@ private struct Region {
         )
     }
 
-    @Test("a dead node is replaced", arguments: [NodeChange.RemovalMode.dead, .gone])
-    func deadReplaced(end: NodeChange.RemovalMode) {
+    @Test("a dead node is replaced", arguments: [NodeMembershipChange.RemovalMode.dead, .gone])
+    func deadReplaced(end: NodeMembershipChange.RemovalMode) {
         let region = Region(spares: 1)
-        region.cluster.changeNodes(NodeChange(adding: [3], removing: [0], end: end))
+        region.cluster.changeMembership(NodeMembershipChange(adding: [3], removing: [0], removalMode: end))
         region.expectRest(at: 3)
         #expect(region.phase(of: 0, knownTo: 1) == .gone)
     }
@@ -153,35 +153,35 @@ private struct Region {
     @Test("moves go on after a crash in the middle", arguments: 0..<4, [false, true])
     func struck(node: Int, losesDisk: Bool) {
         let region = Region(spares: 1, isSlow: true)
-        region.cluster.changeNodes(NodeChange(adding: [3], removing: [0]))
+        region.cluster.changeMembership(NodeMembershipChange(adding: [3], removing: [0]))
         region.waitUntilFilling(3)
-        if losesDisk { region.cluster.loseDisk(node) } else { region.cluster.crash(node) }
+        if losesDisk { region.cluster.loseDisk(node) } else { region.cluster.crashNode(node) }
         region.cluster.run(for: .seconds(1))
-        region.cluster.start(node)
+        region.cluster.startNode(node)
         region.expectRest(at: 3)
     }
 
     @Test("a new node that stays dead holds nothing up, and is removed") func newNodeDies() {
         let region = Region(spares: 2, isSlow: true)
         let cluster = region.cluster
-        cluster.changeNodes(NodeChange(adding: [3, 4]))
+        cluster.changeMembership(NodeMembershipChange(adding: [3, 4]))
         region.waitUntilFilling(3)
-        cluster.crash(3)
+        cluster.crashNode(3)
         cluster.insist(Requests.create("later"), of: 0)
         region.wait("the other settles") { region.phase(of: 4, knownTo: 0) == .settled }
         #expect(cluster.isActive("later", in: 0))
         let status = region.status(0)
         #expect(status.members[3].phase == .joining && status.members[3].replicas == 0)
         #expect(status.movesUndone > 0 && status.waitsFor == [NodeID(3)])
-        cluster.changeNodes(NodeChange(removing: [3], end: .dead))
+        cluster.changeMembership(NodeMembershipChange(removing: [3], removalMode: .dead))
         region.expectRest(at: 4)
     }
 
     @Test("a new node passes on no write before its answer has a way back") func noWayBack() {
         let region = Region(spares: 1)
         let cluster = region.cluster
-        cluster.cut(from: 1, to: 3)
-        cluster.changeNodes(NodeChange(adding: [3]))
+        cluster.cutLink(from: 1, to: 3)
+        cluster.changeMembership(NodeMembershipChange(adding: [3]))
         region.wait("the catalog") { region.phase(of: 3, knownTo: 3) != nil }
         let clients = (0..<8).map {
             CounterClients(cluster, "things", "counter-\($0)", targets: [3])
@@ -197,10 +197,10 @@ private struct Region {
     @Test("a new node that is cut off does not pass for healthy where the founders have left")
     func cutOffAfterInitialMembers() {
         let region = Region(spares: 4)
-        region.cluster.changeNodes(NodeChange(adding: [3, 4, 5], removing: [0, 1, 2]))
+        region.cluster.changeMembership(NodeMembershipChange(adding: [3, 4, 5], removing: [0, 1, 2]))
         region.expectRest(at: 3)
         region.cluster.isolate(6)
-        region.cluster.changeNodes(NodeChange(adding: [6]))
+        region.cluster.changeMembership(NodeMembershipChange(adding: [6]))
         region.cluster.run(for: .seconds(2))
         let node = region.cluster.machines[6].process?.loop.node.reporter.reachability(now: region.cluster.now)
         #expect(node == .byFew)
@@ -208,28 +208,28 @@ private struct Region {
 
     @Test("as many new nodes as old ones die, and the old ones go on serving") func allNewDie() {
         let region = Region(spares: 3)
-        region.cluster.changeNodes(NodeChange(adding: [3, 4, 5]))
-        for node in 3..<6 { region.cluster.crash(node) }
+        region.cluster.changeMembership(NodeMembershipChange(adding: [3, 4, 5]))
+        for node in 3..<6 { region.cluster.crashNode(node) }
         region.cluster.run(for: .seconds(3))
         #expect(
             region.cluster.machines[0].process?.loop.node.reporter.reachability(now: region.cluster.now) == .byAll
         )
-        #expect(region.cluster.send(Requests.get("things", Requests.key("key-7")), of: 0).isSuccess)
-        for node in 3..<6 { region.cluster.start(node) }
+        #expect(region.cluster.send(Requests.get("things", Requests.key("key-7")), toNode: 0).isSuccess)
+        for node in 3..<6 { region.cluster.startNode(node) }
         region.expectRest(at: 3)
     }
 
     @Test("a node whose replacement dies gets back what it gave") func replacementDies() {
         let region = Region(spares: 1, isSlow: true)
-        let change = NodeChange(adding: [3], removing: [0])
-        region.cluster.changeNodes(change)
+        let change = NodeMembershipChange(adding: [3], removing: [0])
+        region.cluster.changeMembership(change)
         region.wait("a move") { region.status(1).movesDone > 0 }
-        region.cluster.crash(3)
+        region.cluster.crashNode(3)
         region.wait("going back") { region.status(1).isBalanced }
         #expect(region.status(1).members.map(\.replicas) == [12, 12, 12, 0])
         #expect(region.phase(of: 0, knownTo: 1) == .leaving && !region.status(0).mayStop)
-        region.cluster.cancel(change)
-        region.cluster.changeNodes(NodeChange(removing: [3], end: .dead))
+        region.cluster.cancelNodeRemoval(change)
+        region.cluster.changeMembership(NodeMembershipChange(removing: [3], removalMode: .dead))
         region.expectRest(at: 0)
     }
 
@@ -244,11 +244,11 @@ private struct Region {
             cluster.machines[1].process!.loop.node.reporter.ringStatus(now: cluster.now)
         }
         let held = status().members[0].replicas
-        cluster.changeNodes(NodeChange(adding: [5], removing: [0]))
-        cluster.crash(5)
+        cluster.changeMembership(NodeMembershipChange(adding: [5], removing: [0]))
+        cluster.crashNode(5)
         cluster.run(for: .seconds(10))
         #expect(held > 0 && status().movesDone == 0 && status().members[0].phase == .leaving)
-        cluster.start(5)
+        cluster.startNode(5)
         let took = cluster.run(within: .seconds(60), every: .milliseconds(50)) {
             cluster.ringViolation == nil
         }
@@ -260,15 +260,15 @@ private struct Region {
         let region = Region(nodes: 4, spares: 0)
         let cluster = region.cluster
         let held = region.status(1).members[3].replicas
-        cluster.pause(3)
+        cluster.pauseNode(3)
         // Enough entries for the catalog to come as a snapshot.
         for number in 0..<70 { cluster.insist(Requests.create("table-\(number)"), of: 0) }
         for number in 0..<70 { cluster.insist(.table(.delete("table-\(number)")), of: 0) }
-        let change = NodeChange(removing: [3])
-        cluster.changeNodes(change)
+        let change = NodeMembershipChange(removing: [3])
+        cluster.changeMembership(change)
         region.wait("drained") { region.phase(of: 3, knownTo: 1) == .drained }
-        cluster.cancel(change)
-        cluster.resume(3)
+        cluster.cancelNodeRemoval(change)
+        cluster.resumeNode(3)
         region.expectRest(at: 3)
         #expect(held > 0 && region.status(1).members[3].replicas == held)
         #expect(region.status(1).movesDone == 2 * held)
@@ -278,7 +278,7 @@ private struct Region {
     func catalogStays() {
         let region = Region(nodes: 4, spares: 1)
         let cluster = region.cluster
-        cluster.changeNodes(NodeChange(adding: [4]))
+        cluster.changeMembership(NodeMembershipChange(adding: [4]))
         region.expectRest(at: 1)
         func state() -> [UInt64] {
             let process = cluster.machines[1].process!
@@ -287,7 +287,7 @@ private struct Region {
         }
         let before = state()
         #expect(before.count < 2 + 12)
-        cluster.crash(1)
+        cluster.crashNode(1)
         for number in 0..<70 { cluster.insist(Requests.create("table-\(number)"), of: 0) }
         var hasBegun = false
         cluster.filter = { message, from, _ in
@@ -295,12 +295,12 @@ private struct Region {
                 return true
             }
             hasBegun = true
-            cluster.after(.zero) { cluster.crash(1) }
+            cluster.schedule(after: .zero) { cluster.crashNode(1) }
             return false
         }
-        cluster.start(1)
+        cluster.startNode(1)
         region.wait("the snapshot") { !cluster.machines[1].isAlive }
-        cluster.start(1)
+        cluster.startNode(1)
         #expect(state() == before)
         region.wait("the catalog") { cluster.isActive("table-69", in: 0) }
         #expect(cluster.violations == [])
@@ -308,10 +308,10 @@ private struct Region {
 
     @Test("a leader whose catalog is late leaves alone what its predecessor has moved")
     func lateLeader() {
-        for bug in [nil, Primitives.Bug.staleLeaderRegroups] {
+        for bug in [nil, Primitives.InjectedBug.staleLeaderRegroups] {
             let region = Region(nodes: 4, spares: 0, bug: bug)
-            region.cluster.cut(from: 0, to: 1)
-            region.cluster.changeNodes(NodeChange(removing: [3]))
+            region.cluster.cutLink(from: 0, to: 1)
+            region.cluster.changeMembership(NodeMembershipChange(removing: [3]))
             region.cluster.run(for: .seconds(8))
             #expect(region.cluster.violations.isEmpty == (bug == nil))
             region.cluster.healAll()
@@ -322,9 +322,9 @@ private struct Region {
     @Test("no disk of a group's only copy may go, also not the one that it moves to")
     func onlyCopy() {
         let region = Region(nodes: 1, spares: 1, copies: 1, partitions: 1, isSlow: true)
-        region.cluster.changeNodes(NodeChange(adding: [1], removing: [0]))
+        region.cluster.changeMembership(NodeMembershipChange(adding: [1], removing: [0]))
         region.waitUntilFilling(1)
-        #expect(!region.cluster.survives(losing: 0) && !region.cluster.survives(losing: 1))
+        #expect(!region.cluster.canSafelyWipe(node: 0) && !region.cluster.canSafelyWipe(node: 1))
         region.expectRest(at: 1)
     }
 }

@@ -9,22 +9,22 @@ import Testing
     func slotTableModel() {
         for seed in 0..<20 as Range<UInt64> {
             var random = SplitMix64(seed: seed)
-            var table = SlotTable<Int>()
+            var table = SlotMap<Int>()
             var model: [(id: UInt64, value: Int)] = []
             var gone: [UInt64] = []
             for step in 0..<400 {
-                switch random.below(4) {
+                switch random.next(below: 4) {
                 case 0, 1:
                     let id = table.insert(step)
                     #expect(!model.contains { $0.id == id } && !gone.contains(id))
                     model.append((id, step))
                 case 2 where !model.isEmpty:
-                    let entry = model.remove(at: Int(random.below(UInt64(model.count))))
+                    let entry = model.remove(at: Int(random.next(below: UInt64(model.count))))
                     #expect(table.remove(entry.id) == entry.value)
                     gone.append(entry.id)
                 default:
                     guard !model.isEmpty else { continue }
-                    let place = Int(random.below(UInt64(model.count)))
+                    let place = Int(random.next(below: UInt64(model.count)))
                     table[model[place].id] = -step
                     model[place].value = -step
                 }
@@ -41,7 +41,7 @@ import Testing
     }
 
     @Test("numbers go on behind the last generation") func slotTableWraps() {
-        var table = SlotTable<Int>(firstGeneration: .max - 1)
+        var table = SlotMap<Int>(firstGeneration: .max - 1)
         var gone: [UInt64] = []
         for value in 0..<5 {
             let id = table.insert(value)
@@ -55,7 +55,7 @@ import Testing
     @Test("the segments of a scan cover the circle once")
     func segmentsCoverTheCircle() {
         for total in Array(1...70) + [255, 1_000, 4_096] {
-            var next: Token = 0
+            var next: HashToken = 0
             for index in 0..<total {
                 let tokens = ScanSegment(index: index, total: total).tokens
                 #expect(tokens.first == next && tokens.first <= tokens.last)
@@ -70,7 +70,7 @@ import Testing
         let total = 1_000_000
         var random = SplitMix64(seed: 1)
         for _ in 0..<1_000 {
-            let index = Int(random.below(UInt64(total - 1)))
+            let index = Int(random.next(below: UInt64(total - 1)))
             let one = ScanSegment(index: index, total: total).tokens
             let next = ScanSegment(index: index + 1, total: total).tokens
             #expect(one.last + 1 == next.first)

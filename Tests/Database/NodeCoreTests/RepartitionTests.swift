@@ -42,8 +42,8 @@ import Testing
         let cluster = self.cluster(nodes: 5)
         var (added, failed, isLoaded) = (0, 0, true)
         func add(_ client: Int) {
-            let key = Requests.key("k\(cluster.random.below(20))")
-            cluster.send(Requests.add("music", key), of: client % 5) { outcome in
+            let key = Requests.key("k\(cluster.random.next(below: 20))")
+            cluster.send(Requests.add("music", key), toNode: client % 5) { outcome in
                 if outcome.isSuccess { added += 1 } else { failed += 1 }
                 if isLoaded { add(client) }
             }
@@ -223,13 +223,13 @@ import Testing
             self.fill(cluster, 10)
             cluster.order(.split(cluster.partitions()[0].id, at: KeyBoundary(1 << 63)))
             cluster.run(for: .milliseconds(UInt64(delay) + 5))
-            cluster.crash(node)
+            cluster.crashNode(node)
             let other = (node + 1) % 3
             let isSplit = cluster.run(within: .seconds(5)) {
                 cluster.partitions(at: other).count == 2
             }
             #expect(isSplit != nil, "after \(delay) ms")
-            cluster.start(node)
+            cluster.startNode(node)
             #expect(self.values(cluster, 10, at: node).allSatisfy { $0 == 1 })
             #expect(cluster.violations == [])
         }
@@ -268,7 +268,7 @@ import Testing
         wait(5)
         #expect(catalog.lineage.inFlight.isEmpty && catalog.map.tables[0].inactive.isEmpty)
         let id = begin()
-        for command in [LineageCommand.drain(id), .close(id), .abandon(id, at: wall)] {
+        for command in [SplitMergeCommand.drain(id), .close(id), .abandon(id, at: wall)] {
             apply(.lineage(command))
         }
         wait(30)
@@ -284,7 +284,7 @@ extension Cluster {
     }
 
     fileprivate func order(_ reshaping: RepartitionPlan, at node: Int = 0) {
-        self.deliver(.reshape(reshaping), to: self.catalogLeader(knownTo: node) ?? node)
+        self.deliverEvent(.reshape(reshaping), to: self.catalogLeader(knownTo: node) ?? node)
     }
 
     fileprivate func split(_ place: Int, at boundary: KeyBoundary, at node: Int = 0) {

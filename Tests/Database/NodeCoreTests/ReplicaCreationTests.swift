@@ -26,16 +26,16 @@ import Testing
         for seed in Seeds.first(3) {
             let cluster = self.cluster(seed)
             cluster.insist(Requests.addReplica("music", 1), of: 0)
-            #expect(cluster.send(.table(.describe("music")), of: 0).table?.status == .updating)
+            #expect(cluster.send(.table(.describe("music")), toNode: 0).table?.status == .updating)
             var rejections = 0
             let took = cluster.run(within: .seconds(20)) {
                 guard !cluster.isActive("music", in: 1) else { return true }
-                let table = cluster.send(.table(.describe("music")), of: 3)
+                let table = cluster.send(.table(.describe("music")), toNode: 3)
                 guard let status = table.table?.status else { return false }
-                let read = cluster.send(Requests.get("music", Requests.key("item-1")), of: 4)
+                let read = cluster.send(Requests.get("music", Requests.key("item-1")), toNode: 4)
                 let write = cluster.send(
                     Requests.put("music", Requests.item("new", value: rejections)),
-                    of: 5
+                    toNode: 5
                 )
                 guard status == .creating, !cluster.isActive("music", in: 1) else { return false }
                 #expect(read.error == .requestedResourceNotFound || read.item?.value == 1)
@@ -47,7 +47,7 @@ import Testing
             #expect(rejections > 0, "SEED=\(seed)")
             for number in 0..<Self.count {
                 let get = Requests.get("music", Requests.key("item-\(number)"))
-                let found = cluster.send(get, of: 3 + number % 3)
+                let found = cluster.send(get, toNode: 3 + number % 3)
                 #expect(found.item?.value == number, "SEED=\(seed)")
             }
             #expect(cluster.violations == [])
@@ -56,9 +56,9 @@ import Testing
 
     @Test(
         "word of it that comes after its end does not make it again",
-        arguments: [nil, .replicaUnasked] as [Primitives.Bug?]
+        arguments: [nil, .replicaUnasked] as [Primitives.InjectedBug?]
     )
-    func lateWord(bug: Primitives.Bug?) throws {
+    func lateWord(bug: Primitives.InjectedBug?) throws {
         var plan = Cluster.Plan(seed: 1)
         plan.regions = 2
         plan.partitionsPerTable = 1
@@ -76,7 +76,7 @@ import Testing
         let leader = try #require(cluster.catalogLeader(knownTo: 3))
         let isThere = { cluster.machines[leader].process?.loop.node.reporter.tableVersion("music") != 0 }
         #expect(cluster.run(within: .seconds(10)) { !isThere() } != nil)
-        cluster.deliver(try #require(first), to: leader)
+        cluster.deliverEvent(try #require(first), to: leader)
         #expect((cluster.run(within: .seconds(1), until: isThere) != nil) == (bug != nil))
     }
 }

@@ -37,12 +37,12 @@ private struct Replicated {
         (self.table.options.globals, self.table.options.encryption) = ([index], encryption)
     }
 
-    private func plane(_ region: String) -> (ControlPlane, TableKeyService) {
+    private func plane(_ region: String) -> (ControlPlane, TableKMSKeyService) {
         let (id, wall) = (Self.layout.region(named: region)!, WallTime(seconds: self.second))
         let ring = HashRing([RingMember(node: NodeID(0), name: "node", zone: "a")])
         var catalog = Catalog(region: id, ring: ring, replicationFactor: 1)
         _ = catalog.apply(.createTable(self.table), at: 1)
-        let rounds = CatalogReconciler(region: id, former: [], delay: 0, streamsKeptFor: 1)
+        let rounds = CatalogReconciler(region: id, formerRegions: [], delay: 0, streamRetention: 1)
         let plane = ControlPlane(
             catalog,
             rounds,
@@ -51,7 +51,7 @@ private struct Replicated {
             wall: wall,
             limitsChanges: true
         )
-        return (plane, TableKeyService(KMSKeyStates(), catalog, Self.layout, .real, now: wall))
+        return (plane, TableKMSKeyService(KMSKeyStates(), catalog, Self.layout, .real, now: wall))
     }
 
     func shown(in region: String) -> TableDescription {
@@ -62,7 +62,7 @@ private struct Replicated {
         self.shown(in: region).replicas.first { $0.region == replica }
     }
 
-    var keys: [String?] { ["us", "eu"].map { self.shown(in: $0).encryption?.arn(in: $0) } }
+    var keys: [String?] { ["us", "eu"].map { self.shown(in: $0).encryption?.keyARN(in: $0) } }
 
     /// Sends UpdateTable to a region and completes it; returns the error, if any.
     @discardableResult
@@ -73,7 +73,7 @@ private struct Replicated {
         let (plane, keys) = self.plane(region)
         do throws(ServiceError) {
             let free = (0..<3).map { RegionID(UInt8($0)) }
-            let decision = try plane.decide(try keys.resolvingKeys(in: .update(request)), free: free)
+            let decision = try plane.planOperation(try keys.resolvingKeys(in: .update(request)), nameFreeIn: free)
             guard case .propose(let command, _, _) = decision,
                 case .changeTable(let next)? = try? CatalogCommand(decoding: command.encoded)
             else { return "no change" }
@@ -148,7 +148,7 @@ private struct Replicated {
     @Test("a replica that is added again has no former overrides") func addedAgain() {
         var table = Replicated()
         table.create(.init(region: "eu", tableClass: self.rare, reads: self.limit(7)))
-        table.table.global?.remove(RegionID(1))
+        table.table.global?.removeRegion(RegionID(1))
         table.create(.init(region: "eu"))
         #expect(table.shown(in: "eu").tableClass == nil && table.shown(in: "eu").onDemand == nil)
     }
@@ -174,7 +174,7 @@ private struct Replicated {
         let shown = table.shown(in: "ap")
         #expect(error == nil && shown.isStrong && shown.tableClass == self.rare)
         #expect(shown.onDemand?.readUnitsMax == 8 && table.entry("eu")?.reads == self.limit(7))
-        #expect(shown.encryption?.arn(in: "ap") == KeyARN.arn("a", in: "ap"))
+        #expect(shown.encryption?.keyARN(in: "ap") == KMSKeyARN.makeARN("a", in: "ap"))
     }
 
     @Test(
@@ -188,14 +188,14 @@ private struct Replicated {
     func keyNames(name: String, arn: String) {
         var table = Replicated(encryption: self.customer)
         #expect(table.create(.init(region: "eu", key: name)) == nil)
-        #expect(table.keys == [KeyARN.arn("alias/home", in: "us"), arn])
+        #expect(table.keys == [KMSKeyARN.makeARN("alias/home", in: "us"), arn])
     }
 
     @Test("a new replica needs a key of the table's type in its own region") func keyErrors() {
         let managed = Encryption(isEnabled: true)
         let cases: [(Encryption?, String?, String)] = [
-            (self.customer, nil, self.missing), (self.customer, KeyARN.managedAlias, self.mixed),
-            (self.customer, KeyARN.arn("k", in: "us"), "Invalid arn us"),
+            (self.customer, nil, self.missing), (self.customer, KMSKeyARN.managedAlias, self.mixed),
+            (self.customer, KMSKeyARN.makeARN("k", in: "us"), "Invalid arn us"),
             (managed, "k", self.mixed), (nil, "k", self.missing),
         ]
         for (encryption, key, expected) in cases {
@@ -204,7 +204,7 @@ private struct Replicated {
             #expect(error?.contains(expected) == true, "\(error ?? "accepted")")
         }
         var table = Replicated(encryption: managed)
-        #expect(table.create(.init(region: "eu", key: KeyARN.managedAlias)) == nil)
+        #expect(table.create(.init(region: "eu", key: KMSKeyARN.managedAlias)) == nil)
     }
 
     @Test("the type of key changes only in all regions at once") func keyUpdates() {
@@ -213,14 +213,14 @@ private struct Replicated {
         let (us, eu) = (
             ReplicaSettings(region: "us", key: "u"), ReplicaSettings(region: "eu", key: "e")
         )
-        let managed = ["us", "eu"].map { ReplicaSettings(region: $0, key: KeyARN.managedAlias) }
+        let managed = ["us", "eu"].map { ReplicaSettings(region: $0, key: KMSKeyARN.managedAlias) }
         #expect(table.update(eu)?.hasSuffix(self.missing) == true)
         #expect(table.update(eu, managed[0])?.hasSuffix(self.mixed) == true)
         #expect(table.update(eu, us) == nil)
         #expect(table.update(.init(region: "eu", key: "f")) == nil)
-        #expect(table.keys == [KeyARN.arn("u", in: "us"), KeyARN.arn("f", in: "eu")])
+        #expect(table.keys == [KMSKeyARN.makeARN("u", in: "us"), KMSKeyARN.makeARN("f", in: "eu")])
         #expect(table.update(managed[0], managed[1]) == nil)
-        #expect(table.keys == ["us", "eu"].map { KeyARN.managed(in: $0) })
+        #expect(table.keys == ["us", "eu"].map { KMSKeyARN.awsManagedKeyARN(in: $0) })
     }
 
     @Test("after a partition, the last change of each setting wins") func lastWriterWins() {
@@ -244,6 +244,6 @@ private struct Replicated {
         table.update(.init(region: "eu", tableClass: self.rare))
         samples.append(CatalogCommand.changeTable(table.table).encoded)
         let golden = GoldenBytes("replica-overrides")
-        #expect(try golden.differences(samples, from: Formats.recordSections) == [])
+        #expect(try golden.differences(samples, from: FormatVersions.recordSections) == [])
     }
 }

@@ -33,8 +33,8 @@ import Testing
             let cluster = self.cluster(seed)
             let start = cluster.now
             for number in 0..<300 {
-                cluster.after(.milliseconds(UInt64(number))) {
-                    cluster.send(Requests.put("music", Requests.item("k\(number)", value: 1)), of: 0)
+                cluster.schedule(after: .milliseconds(UInt64(number))) {
+                    cluster.send(Requests.put("music", Requests.item("k\(number)", value: 1)), toNode: 0)
                     { _ in }
                 }
             }
@@ -66,10 +66,10 @@ import Testing
         cluster.run(for: Self.delay + .milliseconds(100))
         cluster.insist(Requests.put("music", Requests.item("unsent", value: 1)), of: 0)
         cluster.run(for: .milliseconds(100))
-        cluster.crash(0)
+        cluster.crashNode(0)
         cluster.run(for: .seconds(2))
         #expect(self.count(cluster, at: 1) == 1)
-        cluster.start(0)
+        cluster.startNode(0)
         // What waited long enough goes at once.
         let late = cluster.run(within: .seconds(5)) { self.count(cluster, at: 1) == 2 }
         #expect(late != nil)

@@ -24,7 +24,7 @@ import Testing
         request.consistentRead = true
         var found: [String?] = []
         repeat {
-            let page = try #require(cluster.send(.scan(request), of: 0).page)
+            let page = try #require(cluster.send(.scan(request), toNode: 0).page)
             found += (page.items ?? []).map(\.name)
             request.exclusiveStartKey = page.lastEvaluatedKey
         } while request.exclusiveStartKey != nil

@@ -43,7 +43,7 @@ import Testing
             let shards = try consumer.describe(former).shards
             let iterators = try shards.map { try consumer.iterator(former, $0.name) }
             cluster.insist(.table(.delete("music")), of: 1)
-            #expect(cluster.send(.table(.describe("music")), of: 2).error != nil)
+            #expect(cluster.send(.table(.describe("music")), toNode: 2).error != nil)
             self.make(cluster, 21...30)
 
             let streams = consumer.list("music")
@@ -72,13 +72,13 @@ import Testing
             let stream = try #require(consumer.list("music").first)
             // One node hears of the deletion when it comes back.
             let absent = Int(seed % 3)
-            cluster.crash(absent)
+            cluster.crashNode(absent)
             cluster.insist(.table(.delete("music")), of: (absent + 1) % 3)
-            cluster.start(absent)
+            cluster.startNode(absent)
             for node in 0..<3 {
                 #expect(cluster.run(within: .seconds(30)) { cluster.isFullyReplicated(0) } != nil)
-                if node == absent { cluster.crash(node) } else { cluster.loseDisk(node) }
-                cluster.start(node)
+                if node == absent { cluster.crashNode(node) } else { cluster.loseDisk(node) }
+                cluster.startNode(node)
             }
             #expect(cluster.run(within: .seconds(30)) { cluster.isFullyReplicated(0) } != nil)
             #expect(try consumer.values(stream) == Array(1...40), "SEED=\(seed)")
@@ -88,7 +88,7 @@ import Testing
 
     @Test("go when their time is over, and the partitions with them") func retention() throws {
         var plan = Self.plan(1)
-        plan.tune = { $0.shards.keptFor = .seconds(10) }
+        plan.tune = { $0.shardLimits.keptFor = .seconds(10) }
         let cluster = self.cluster(plan, 1...5)
         let consumer = StreamConsumer(cluster: cluster)
         let stream = try #require(consumer.list("music").first)
@@ -99,7 +99,7 @@ import Testing
         #expect(self.groups(cluster) == 3 && consumer.list("music") == [stream])
         let gone = cluster.run(within: .seconds(10)) { self.groups(cluster) == 1 }
         #expect(gone != nil && consumer.list("music").isEmpty)
-        let late = cluster.send(.stream(.records(iterator, limit: 1)), of: 0)
+        let late = cluster.send(.stream(.records(iterator, limit: 1)), toNode: 0)
         #expect(late.error?.kind == .resourceNotFound)
         #expect(cluster.violations == [])
     }

@@ -8,7 +8,7 @@ import Testing
 @Suite("Sealed tables") struct SealedTableTests {
     private var catalog = CatalogSamples.catalog()
 
-    private mutating func apply(_ command: CatalogCommand) -> Catalog.Change {
+    private mutating func apply(_ command: CatalogCommand) -> Catalog.CommandEffect {
         self.catalog.apply(command, at: self.catalog.version + 1)
     }
 
@@ -35,7 +35,7 @@ import Testing
 
     @Test("keep their partitions, but are no tables") mutating func places() throws {
         let dropped = try self.seal("music")
-        let sealed = try #require(self.catalog.sealedTables.first)
+        let sealed = try #require(self.catalog.deletedTables.first)
         let partitions = self.catalog.partitions(of: sealed.id)
         #expect(dropped.count == 4 && partitions.count == 4)
         #expect(Set(dropped).isDisjoint(with: partitions.map(\.id)))
@@ -52,24 +52,24 @@ import Testing
     @Test("are those that served and had a stream") mutating func others() throws {
         #expect(try self.seal("plain", stream: nil).count == 8)
         #expect(try self.seal("unborn", .creating).count == 8)
-        #expect(self.catalog.sealedTables.isEmpty)
+        #expect(self.catalog.deletedTables.isEmpty)
     }
 
     @Test("are limited in number: the oldest go first") mutating func limit() throws {
-        for _ in 0..<Catalog.sealedTablesMax { try self.seal("music") }
-        let first = self.catalog.sealedTables[0]
+        for _ in 0..<Catalog.deletedTablesMax { try self.seal("music") }
+        let first = self.catalog.deletedTables[0]
         let partitions = self.catalog.partitions(of: first.id).map(\.id)
         let dropped = try self.seal("music")
         #expect(Set(partitions).isSubset(of: dropped) && dropped.count == 8)
-        #expect(self.catalog.sealedTables.count == Catalog.sealedTablesMax)
-        #expect(self.catalog.liveOrSealedTable(first.id) == nil)
+        #expect(self.catalog.deletedTables.count == Catalog.deletedTablesMax)
+        #expect(self.catalog.liveOrDeletedTable(first.id) == nil)
     }
 
     @Test("let their triggers be changed and removed, and nothing else") mutating func triggers()
         throws
     {
         try self.seal("music")
-        var sealed = self.catalog.sealedTables[0]
+        var sealed = self.catalog.deletedTables[0]
         let former = sealed
         let made = WallTime(nanoseconds: 1)
         let trigger = Trigger(1, stream: made, .latest, TriggerSettings(), createdAt: made)
@@ -79,8 +79,8 @@ import Testing
             throw ServiceError.tableNotFound("music")
         }
         #expect(change.table == sealed.id && change.dropped.isEmpty && change.added.isEmpty)
-        #expect(self.catalog.sealedTables[0].options.triggers == [trigger])
-        #expect(!self.catalog.sealedTables[0].settings.isDeletionProtected)
+        #expect(self.catalog.deletedTables[0].options.triggers == [trigger])
+        #expect(!self.catalog.deletedTables[0].settings.isDeletionProtected)
         #expect(self.apply(.changeTable(former)) == .stale(sealed.id))
         #expect(self.catalog.checkInvariants() == [])
     }
@@ -97,12 +97,12 @@ import Testing
 
     @Test("are forgotten when no stream of theirs can be read") mutating func rounds() throws {
         try self.seal("music")
-        let sealed = self.catalog.sealedTables[0].id
+        let sealed = self.catalog.deletedTables[0].id
         var rounds = CatalogReconciler(
             region: RegionID(1),
-            former: [],
+            formerRegions: [],
             delay: 0,
-            streamsKeptFor: .seconds(10)
+            streamRetention: .seconds(10)
         )
         for (second, steps) in [14: [], 15: [.propose(.removeSealed(sealed))]]
             as [UInt64: [CatalogReconciler.Step]]
@@ -113,7 +113,7 @@ import Testing
         guard case .sealedTableRemoved(let partitions) = self.apply(.removeSealed(sealed)) else {
             throw ServiceError.tableNotFound("music")
         }
-        #expect(partitions.count == 4 && self.catalog.sealedTables.isEmpty)
+        #expect(partitions.count == 4 && self.catalog.deletedTables.isEmpty)
         #expect(self.apply(.removeSealed(sealed)) == .sealedTableRemoved(partitions: []))
     }
 }

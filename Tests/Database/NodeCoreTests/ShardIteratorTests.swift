@@ -35,7 +35,7 @@ import Testing
         let shard = try #require(try consumer.describe(stream).shards.first).name
         let good = try consumer.iterator(stream, shard)
         func expectResponse(_ operation: StreamOperation) {
-            let outcome = cluster.send(.stream(operation), of: 0)
+            let outcome = cluster.send(.stream(operation), toNode: 0)
             #expect(outcome.response != nil || outcome.error != nil, "\(operation)")
             #expect(outcome.error?.kind != .internalServer, "\(operation)")
         }

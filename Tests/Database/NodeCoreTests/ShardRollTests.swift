@@ -19,11 +19,11 @@ import Testing
             machine.process!.loop.node.reporter.streamReports(now: cluster.now).flatMap(\.parts)
         }
         let open = reports.compactMap { part in
-            part.open.map { OpenShard(part.partition, start: $0) }
+            part.openShardStart.map { OpenShard(part.partition, start: $0) }
         }
         #expect(open.count == 4)
         for _ in 0..<3 {
-            for node in 0..<3 { cluster.deliver(.rollShards(open), to: node) }
+            for node in 0..<3 { cluster.deliverEvent(.rollShards(open), to: node) }
             cluster.run(for: .milliseconds(5))
         }
         let shards = try consumer.describe(stream).shards
@@ -32,9 +32,9 @@ import Testing
     }
 
     @Test("streams that have ended leave their room to those that grow") func room() {
-        #expect(StreamStorageBudget.share(of: 1_000, growing: 0, ended: []) == 1_000)
-        #expect(StreamStorageBudget.share(of: 1_000, growing: 4, ended: []) == 250)
-        #expect(StreamStorageBudget.share(of: 1_000, growing: 1, ended: [10, 20, 0]) == 970)
-        #expect(StreamStorageBudget.share(of: 1_000, growing: 1, ended: [10, 5_000]) == 495)
+        #expect(StreamStorageBudget.bytesPerPartition(of: 1_000, growing: 0, ended: []) == 1_000)
+        #expect(StreamStorageBudget.bytesPerPartition(of: 1_000, growing: 4, ended: []) == 250)
+        #expect(StreamStorageBudget.bytesPerPartition(of: 1_000, growing: 1, ended: [10, 20, 0]) == 970)
+        #expect(StreamStorageBudget.bytesPerPartition(of: 1_000, growing: 1, ended: [10, 5_000]) == 495)
     }
 }

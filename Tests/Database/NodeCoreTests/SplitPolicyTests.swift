@@ -10,7 +10,7 @@ import Testing
 private struct Region {
     private var catalog: Catalog
     private var policy = SplitPolicy()
-    private var limits = SplitLimits()
+    private var limits = PartitionSplitLimits()
     private var now = Instant.zero
     private let wall = WallTime(nanoseconds: 0)
     private let nodes = (0..<3).map { NodeID(UInt16($0)) }
@@ -70,9 +70,9 @@ private struct Region {
                     say(node, place, &entry)
                     return entry
                 }
-                self.policy.record(PartitionLoadReport(entries), from: id, now: self.now)
+                self.policy.recordLoadReport(PartitionLoadReport(entries), from: id, now: self.now)
             }
-            decisions += self.policy.decide(self.catalog, self.limits, now: self.now)
+            decisions += self.policy.planRepartitions(self.catalog, self.limits, now: self.now)
         }
         return decisions
     }
@@ -105,10 +105,10 @@ private struct Region {
         let decisions = region.run(seconds: 1) { node, place, entry in
             guard node == 0 else { return }
             entry?.bytes = (10 << 30) + UInt64(place)
-            entry?.middle = KeyBoundary(UInt64(place) << 62 + 5)
+            entry?.midpoint = KeyBoundary(UInt64(place) << 62 + 5)
         }
         #expect(
-            decisions.map(\.reshaping)
+            decisions.map(\.plan)
                 == [1, 2].map {
                     .split(region.partitions[$0], at: KeyBoundary(UInt64($0) << 62 + 5))
                 }
@@ -121,7 +121,7 @@ private struct Region {
         region.execute(.split(region.partitions[1], at: KeyBoundary(3 << 62)))
         #expect(region.run(seconds: 10).isEmpty)
         let merge = RepartitionPlan.merge(region.partitions[1], region.partitions[2])
-        #expect(region.run(seconds: 1).map(\.reshaping) == [merge])
+        #expect(region.run(seconds: 1).map(\.plan) == [merge])
         // By hand it has come back to as many as it was born with.
         region.execute(.merge(region.partitions[0], region.partitions[1]))
         #expect(region.run(seconds: 30).isEmpty)

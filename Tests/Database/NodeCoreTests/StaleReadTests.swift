@@ -71,11 +71,11 @@ import Testing
         var current = Self.reads.map { _ in [[UInt8]]() }
         var previous = Self.reads.map { _ in [[UInt8]]?.none }
         for step in 0..<40 {
-            let (name, sort) = (["a", "a", "b", "c"][Int(random.below(4))], Int(random.below(3)))
+            let (name, sort) = (["a", "a", "b", "c"][Int(random.next(below: 4))], Int(random.next(below: 3)))
             let write =
-                random.below(4) == 0
+                random.next(below: 4) == 0
                 ? Requests.delete("music", Requests.key(name, sort))
-                : Requests.put("music", Requests.item(name, sort, value: Int(random.below(3))))
+                : Requests.put("music", Requests.item(name, sort, value: Int(random.next(below: 3))))
             stepped.cluster.insist(write, of: 0)
             stepped.cluster.run(for: .milliseconds(isImmediate ? 1 : 200))
             for (place, read) in Self.reads.enumerated() {
@@ -124,8 +124,8 @@ import Testing
         #expect(!stepped.read(Self.get, .staleRead, at: 0).isStale)
         stepped.put("a", 2)
         #expect(stepped.read(Self.get, .staleRead, at: 0).outcome.item?.value == 1)
-        stepped.cluster.crash(0)
-        stepped.cluster.start(0)
+        stepped.cluster.crashNode(0)
+        stepped.cluster.startNode(0)
         stepped.cluster.run(for: .seconds(3))
         let (outcome, isStale) = stepped.read(Self.get, .staleRead, at: 0)
         #expect(outcome.item?.value == 2 && !isStale)
@@ -134,7 +134,7 @@ import Testing
     @Test("a stale read does not advance a paused index") func pausedIndex() {
         let stepped = SteppedCluster()
         stepped.put("a", 1)
-        stepped.send(.pauseFeeds(FeedPauses(indexes: [.init(table: "music", index: nil)])))
+        stepped.send(.pauseFeeds(ChangeFeedPauses(indexes: [.init(table: "music", index: nil)])))
         for value in 2...3 { stepped.put("a", value) }
         let (outcome, isStale) = stepped.read(Self.scan { $0.index = "global" }, .staleIndex, at: 0)
         #expect(outcome.page?.items?.map(\.value) == [1] && isStale)

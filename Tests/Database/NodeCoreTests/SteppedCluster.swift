@@ -62,11 +62,11 @@ final class SteppedCluster {
     }
 
     func send(_ event: Event) {
-        for node in self.live { self.cluster.deliver(event, to: node) }
+        for node in self.live { self.cluster.deliverEvent(event, to: node) }
         self.cluster.run(for: .milliseconds(5))
     }
 
-    func pending(_ destination: String? = nil) throws -> [WaitingChange] {
+    func pending(_ destination: String? = nil) throws -> [UndeliveredChange] {
         let filter = ChangeFilter(destination: destination)
         return try self.live.flatMap { node in
             try self.cluster.machines[node].process?.loop.node
@@ -76,9 +76,9 @@ final class SteppedCluster {
 
     /// Delivers at all nodes of the first region, and returns the values of the changes.
     @discardableResult
-    func deliver(_ selection: DeliverySelection) throws -> [Int?] {
+    func deliver(_ selection: PausedChangeSelection) throws -> [Int?] {
         self.effects = []
-        for node in self.live { self.cluster.deliver(.deliver(0, selection), to: node) }
+        for node in self.live { self.cluster.deliverEvent(.deliver(0, selection), to: node) }
         _ = try #require(
             self.cluster.run(within: .seconds(9)) { self.effects.count == self.live.count }
         )
@@ -90,7 +90,7 @@ final class SteppedCluster {
 
     /// Kills the leader of the table's first partition, and waits for the next.
     func killLeader() throws {
-        self.cluster.crash(try #require(self.cluster.leader(of: "music", partition: 0)))
+        self.cluster.crashNode(try #require(self.cluster.leader(of: "music", partition: 0)))
         self.cluster.run(for: .seconds(3))
     }
 
@@ -98,7 +98,7 @@ final class SteppedCluster {
         outcome: Outcome, isStale: Bool
     ) {
         self.effects = []
-        let outcome = self.cluster.send(operation, of: node, as: effect)
+        let outcome = self.cluster.send(operation, toNode: node, as: effect)
         return (outcome, !self.effects.isEmpty)
     }
 }

@@ -11,7 +11,7 @@ import Simulation
 import Testing
 
 @Suite("Pauses and deliveries") struct SteppingTests {
-    private static let heal = Event.pauseFeeds(FeedPauses())
+    private static let heal = Event.pauseFeeds(ChangeFeedPauses())
     private static let pauseIndex = Event.pauseFeeds(
         .init(indexes: [.init(table: "music", index: "global")])
     )
@@ -62,7 +62,7 @@ import Testing
     func anyOrder(killsLeader: Bool) throws {
         let stepped = SteppedCluster(regions: 2, nodes: 3)
         stepped.send(.pauseReplication(to: [RegionID(1)]))
-        for node in 3..<6 { stepped.cluster.deliver(.pauseReplication(to: [RegionID(0)]), to: node) }
+        for node in 3..<6 { stepped.cluster.deliverEvent(.pauseReplication(to: [RegionID(0)]), to: node) }
         for (value, name) in ["a", "b", "b", "lost", "c"].enumerated() { stepped.put(name, value) }
         stepped.put("lost", 9, at: 3)
         let ids = try stepped.pending().map(\.id)
@@ -96,11 +96,11 @@ import Testing
         for name in ["a", "b"] { stepped.put(name, 1) }
         stepped.cluster.isolate(1)
         let id = try #require(try stepped.pending().first?.id)
-        let error = #expect(throws: DeliveryError.self) { try stepped.deliver(.ids([id])) }
+        let error = #expect(throws: ChangeDeliveryError.self) { try stepped.deliver(.ids([id])) }
         #expect("\(error as Any)".contains("region-1 did not confirm"))
         stepped.cluster.healAll()
         stepped.cluster.insist(.table(.delete("music")), of: 0)
-        #expect(!stepped.cluster.send(.table(.describe("music")), of: 0).isSuccess)
+        #expect(!stepped.cluster.send(.table(.describe("music")), toNode: 0).isSuccess)
         #expect(stepped.value("a", at: 1) == 1 && stepped.value("b", at: 1) == 1)
     }
 
@@ -116,7 +116,7 @@ import Testing
         #expect(stepped.cluster.now.since(start) < .milliseconds(20))
         let ids = try stepped.pending().map(\.id)
         try #require(ids.count == 3 && stepped.indexed == [0])
-        let error = #expect(throws: DeliveryError.self) { try stepped.deliver(.ids([ids[1]])) }
+        let error = #expect(throws: ChangeDeliveryError.self) { try stepped.deliver(.ids([ids[1]])) }
         #expect("\(error as Any)".contains("cannot overtake \(ids[0])"))
         #expect(try stepped.deliver(.ids([ids[0], ids[1]])) == [1, 2])
         try stepped.killLeader()
@@ -124,7 +124,7 @@ import Testing
         stepped.send(Self.heal)
         #expect(stepped.indexed == [0, 1, 2, 3])
         try stepped.killLeader()
-        #expect(throws: DeliveryError.self) { try stepped.deliver(.all(ChangeFilter())) }
+        #expect(throws: ChangeDeliveryError.self) { try stepped.deliver(.all(ChangeFilter())) }
         #expect(stepped.cluster.violations == [])
     }
 
@@ -148,7 +148,7 @@ import Testing
         }
         #expect(try read() == [])
         let ids = try stepped.pending().map(\.id)
-        #expect(throws: DeliveryError.self) { try stepped.deliver(.ids([ids[2]])) }
+        #expect(throws: ChangeDeliveryError.self) { try stepped.deliver(.ids([ids[2]])) }
         #expect(try stepped.deliver(.ids([ids[0]])) == [1])
         try stepped.killLeader()
         #expect(try read() == [1] && stepped.pending().map(\.id) == [ids[1], ids[2]])
@@ -161,7 +161,7 @@ import Testing
 
     @Test("all pauses survive a split") func split() throws {
         let stepped = SteppedCluster(regions: 2)
-        let pauses = FeedPauses(
+        let pauses = ChangeFeedPauses(
             keys: [.init(table: "music", to: RegionID(1), try KeyPattern("p=k*"))],
             indexes: [.init(table: "music", index: nil)],
             streams: ["music"]
@@ -193,7 +193,7 @@ import Testing
             if case .changes(let changes, _, _) = call.event {
                 batches.append(changes.map(\.current?.value))
             }
-            cluster.deliver(.functionReturned(call.id, .done(failures: [], state: nil)), to: node)
+            cluster.deliverEvent(.functionReturned(call.id, .done(failures: [], state: nil)), to: node)
         }
         let stream = try #require(StreamConsumer(cluster: stepped.cluster).list("music").first)
         stepped.cluster.insist(
@@ -201,7 +201,7 @@ import Testing
             of: 0
         )
         let filter = RequestFilter(table: "music", key: try KeyPattern("p=a"))
-        stepped.send(.duplicateDeliveries([DuplicateRule(id: "f1", filter, HitCounter(nth: 2))]))
+        stepped.send(.duplicateDeliveries([DuplicateDeliveryRule(id: "f1", filter, FaultHitCounter(nth: 2))]))
         stepped.send(Self.pauseStream)
         for (value, name) in ["a", "b", "a", "a"].enumerated() { stepped.put(name, value) }
         stepped.cluster.run(for: .seconds(1))
@@ -224,7 +224,7 @@ import Testing
         ]
         for (number, (operation, node)) in (steps + steps + steps).enumerated() {
             let start = cluster.now
-            #expect(cluster.send(operation, of: node).isSuccess)
+            #expect(cluster.send(operation, toNode: node).isSuccess)
             #expect(
                 cluster.now.since(start) < .milliseconds(nodes == 1 ? 30 : 90),
                 "step \(number)"

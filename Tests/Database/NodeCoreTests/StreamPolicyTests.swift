@@ -20,7 +20,7 @@ import Testing
 
     @Test("follow the record as a section of format 17") func layout() throws {
         let plain = Self.bytes(CatalogSamples.record("music"))
-        let section = try GoldenBytes("stream-policies").lines(of: Formats.recordSections)[0]
+        let section = try GoldenBytes("stream-policies").lines(of: FormatVersions.recordSections)[0]
         #expect(Self.bytes(Self.record) == [9] + plain + section)
         var reader = ByteReader([9] + plain + section)
         #expect(try TableRecord(decoding: &reader) == Self.record)

@@ -30,15 +30,15 @@ import Testing
             let cluster = Cluster(self.plan(seed))
             cluster.run(for: .seconds(2))
             var outcome: Outcome?
-            cluster.send(Requests.create("music"), of: Int(seed % 5)) { outcome = $0 }
+            cluster.send(Requests.create("music"), toNode: Int(seed % 5)) { outcome = $0 }
             let took = cluster.run(within: .milliseconds(200)) {
                 cluster.isActive("music", in: 0)
             }
             #expect(took != nil, "SEED=\(seed)")
             #expect(outcome?.table?.status == .creating)
-            let again = cluster.send(Requests.create("music"), of: Int((seed + 1) % 5))
+            let again = cluster.send(Requests.create("music"), toNode: Int((seed + 1) % 5))
             #expect(again.error?.kind == .resourceInUse)
-            let table = cluster.send(.table(.describe("music")), of: Int((seed + 2) % 5))
+            let table = cluster.send(.table(.describe("music")), toNode: Int((seed + 2) % 5))
             #expect(table.table?.status == .active)
             #expect(cluster.violations == [])
         }
@@ -67,11 +67,11 @@ import Testing
         update.indexUpdates = [.create(CatalogSamples.index(1))]
         cluster.insist(.table(.update(update)), of: 0)
         update.indexUpdates = [.delete("index-1")]
-        #expect(cluster.send(.table(.update(update)), of: 0).error?.kind == .resourceInUse)
-        let table = { cluster.send(.table(.describe("music")), of: 0).table }
+        #expect(cluster.send(.table(.update(update)), toNode: 0).error?.kind == .resourceInUse)
+        let table = { cluster.send(.table(.describe("music")), toNode: 0).table }
         for _ in 0..<50 where table()?.status != .active { cluster.run(for: .milliseconds(100)) }
         #expect(table()?.globals.map(\.status) == [.creating])
-        #expect(cluster.send(.table(.update(update)), of: 0).isSuccess)
+        #expect(cluster.send(.table(.update(update)), toNode: 0).isSuccess)
         cluster.run(for: .seconds(5))
         #expect(table()?.status == .active && table()?.globals.isEmpty == true)
         #expect(cluster.violations == [])
@@ -80,12 +80,12 @@ import Testing
     @Test("many tables at once all become active") func createsManyTables() {
         let cluster = Cluster(self.plan(1))
         cluster.run(for: .seconds(2))
-        for number in 0..<20 { cluster.send(Requests.create("t\(number)"), of: number % 5) { _ in } }
+        for number in 0..<20 { cluster.send(Requests.create("t\(number)"), toNode: number % 5) { _ in } }
         let took = cluster.run(within: .seconds(5)) {
             (0..<20).allSatisfy { cluster.isActive("t\($0)", in: 0) }
         }
         #expect(took != nil)
-        let page = cluster.send(.table(.list(ListTablesRequest(limit: 100))), of: 4)
+        let page = cluster.send(.table(.list(ListTablesRequest(limit: 100))), toNode: 4)
         let names = (0..<20).map { "t\($0)" }.sorted()
         #expect(page.response == .tableNames(names, last: nil))
         #expect(cluster.violations == [])
@@ -99,7 +99,7 @@ import Testing
         for number in 0..<300 {
             var update = UpdateTableRequest(table: "music")
             update.isDeletionProtected = number % 2 == 0
-            cluster.send(.table(.update(update)), of: number % 5) { changed += $0.isSuccess ? 1 : 0 }
+            cluster.send(.table(.update(update)), toNode: number % 5) { changed += $0.isSuccess ? 1 : 0 }
         }
         #expect(cluster.run(within: .seconds(3)) { changed == 300 } != nil, "\(changed)")
         // A change that another overtook would have been in the log once more.
@@ -115,24 +115,24 @@ import Testing
                 let at = { (offset: Int) in (number + offset) % 5 }
                 let put = cluster.send(
                     Requests.put("music", Requests.item(name, value: 1)),
-                    of: at(0)
+                    toNode: at(0)
                 )
                 #expect(put.isSuccess)
                 let get = Requests.get("music", Requests.key(name))
-                #expect(cluster.send(get, of: at(1)).item?.value == 1)
-                let add = cluster.send(Requests.add("music", Requests.key(name)), of: at(2))
+                #expect(cluster.send(get, toNode: at(1)).item?.value == 1)
+                let add = cluster.send(Requests.add("music", Requests.key(name)), toNode: at(2))
                 #expect(add.attributes?.value == 2)
-                #expect(cluster.send(get, of: at(3)).item?.value == 2)
+                #expect(cluster.send(get, toNode: at(3)).item?.value == 2)
                 guard number % 2 == 0 else { continue }
-                let deleted = cluster.send(Requests.delete("music", Requests.key(name)), of: at(4))
+                let deleted = cluster.send(Requests.delete("music", Requests.key(name)), toNode: at(4))
                 #expect(deleted.isSuccess)
-                #expect(cluster.send(get, of: at(0)).item == nil)
+                #expect(cluster.send(get, toNode: at(0)).item == nil)
             }
             cluster.run(for: .milliseconds(300))
             // Replicas in step answer weak reads alike.
             for machine in 0..<5 {
                 let get = Requests.get("music", Requests.key("item-1"), isConsistent: false)
-                #expect(cluster.send(get, of: machine).item?.value == 2, "SEED=\(seed)")
+                #expect(cluster.send(get, toNode: machine).item?.value == 2, "SEED=\(seed)")
             }
             #expect(cluster.violations == [])
         }
@@ -143,11 +143,11 @@ import Testing
         let cluster = Cluster(self.plan(3))
         cluster.run(for: .seconds(2))
         for machine in 0..<5 {
-            let outcome = cluster.send(Requests.get("nothing", Requests.key("a")), of: machine)
+            let outcome = cluster.send(Requests.get("nothing", Requests.key("a")), toNode: machine)
             #expect(outcome.error == .requestedResourceNotFound)
         }
         #expect(
-            cluster.send(.table(.describe("nothing")), of: 2).error == .tableNotFound("nothing")
+            cluster.send(.table(.describe("nothing")), toNode: 2).error == .tableNotFound("nothing")
         )
         #expect(cluster.violations == [])
     }
@@ -156,9 +156,9 @@ import Testing
         for seed in Seeds.first(4) {
             let cluster = Cluster.withTable("music", self.plan(seed))
             cluster.insist(Requests.put("music", Requests.item("a", value: 1)), of: 3)
-            #expect(cluster.send(.table(.delete("music")), of: 4).table?.status == .deleting)
+            #expect(cluster.send(.table(.delete("music")), toNode: 4).table?.status == .deleting)
             for machine in 0..<5 {
-                let outcome = cluster.send(Requests.get("music", Requests.key("a")), of: machine)
+                let outcome = cluster.send(Requests.get("music", Requests.key("a")), toNode: machine)
                 #expect(outcome.error == .requestedResourceNotFound, "SEED=\(seed)")
             }
             cluster.insist(Requests.create("music"), of: 1)
@@ -166,7 +166,7 @@ import Testing
                 cluster.run(within: .seconds(1)) { cluster.isActive("music", in: 0) } != nil
             )
             for machine in 0..<5 {
-                let outcome = cluster.send(Requests.get("music", Requests.key("a")), of: machine)
+                let outcome = cluster.send(Requests.get("music", Requests.key("a")), toNode: machine)
                 #expect(outcome.isSuccess && outcome.item == nil)
             }
             #expect(cluster.violations == [])
@@ -179,18 +179,18 @@ import Testing
             let cluster = Cluster.withTable("music", self.plan(seed))
             var answered = 0
             for number in 0..<60 {
-                cluster.after(.microseconds(UInt64(number) * 50)) {
+                cluster.schedule(after: .microseconds(UInt64(number) * 50)) {
                     let item = Requests.item("item-\(number)", value: number)
                     let batch = BatchWriteItemRequest(
                         tables: [BatchWriteTable(table: "music", writes: [.put(item)])]
                     )
                     let operation =
                         number % 2 == 0 ? Requests.put("music", item) : .batchWriteItem(batch)
-                    cluster.send(operation, of: number % 5) { _ in answered += 1 }
+                    cluster.send(operation, toNode: number % 5) { _ in answered += 1 }
                 }
             }
-            cluster.after(.microseconds(900)) {
-                cluster.send(.table(.delete("music")), of: 0) { _ in }
+            cluster.schedule(after: .microseconds(900)) {
+                cluster.send(.table(.delete("music")), toNode: 0) { _ in }
             }
             cluster.run(for: .seconds(12))
             #expect(answered == 60, "SEED=\(seed)")
@@ -216,7 +216,7 @@ import Testing
             )
             guard
                 case .batchWriteItem(let response)? =
-                    cluster.send(.batchWriteItem(request), of: start % 5).response
+                    cluster.send(.batchWriteItem(request), toNode: start % 5).response
             else {
                 Issue.record("SEED=\(seed): a batch failed")
                 continue
@@ -238,7 +238,7 @@ import Testing
         request.segment = segment
         request.consistentRead = true
         for page in 0..<200 {
-            guard let response = cluster.send(.scan(request), of: page % 5).page else {
+            guard let response = cluster.send(.scan(request), toNode: page % 5).page else {
                 Issue.record("\(cluster.plan.name): a page failed")
                 return found
             }
@@ -272,9 +272,9 @@ import Testing
     func partitionsStay() {
         for (seed, count) in [(1, 1), (2, 13)] as [(UInt64, Int)] {
             let cluster = self.filled(seed)
-            for machine in 0..<5 { cluster.crash(machine) }
+            for machine in 0..<5 { cluster.crashNode(machine) }
             cluster.adjust = { $0.partitionsPerTable = count }
-            for machine in 0..<5 { cluster.start(machine) }
+            for machine in 0..<5 { cluster.startNode(machine) }
             cluster.insist(Requests.create("new"), of: 0)
             #expect(self.scan(cluster, limit: nil).sorted() == Array(0..<Self.count))
             #expect(cluster.status(of: "films", at: 1)?.partitions.count == 8)
@@ -289,9 +289,9 @@ import Testing
         plan.nodesPerRegion = 1
         plan.replicationFactor = 1
         let cluster = Cluster.withTable("films", plan)
-        cluster.crash(1)
+        cluster.crashNode(1)
         cluster.adjust = { $0.partitionsPerTable = 7 }
-        cluster.start(1)
+        cluster.startNode(1)
         for number in 0..<20 {
             cluster.insist(Requests.put("films", Requests.item("\(number)", value: 1)), of: 0)
         }
@@ -306,10 +306,10 @@ import Testing
         let cluster = self.filled(1)
         for name in 0..<12 {
             let expected = (0..<Self.count).filter { $0 % 12 == name }
-            let whole = cluster.send(Requests.query("films", "p\(name)"), of: name % 5).page
+            let whole = cluster.send(Requests.query("films", "p\(name)"), toNode: name % 5).page
             #expect((whole?.items ?? []).compactMap(\.value) == expected)
             #expect(whole?.lastEvaluatedKey == nil)
-            let part = cluster.send(Requests.query("films", "p\(name)", limit: 2), of: name % 5).page
+            let part = cluster.send(Requests.query("films", "p\(name)", limit: 2), toNode: name % 5).page
             #expect((part?.items ?? []).compactMap(\.value) == Array(expected.prefix(2)))
             #expect(part?.lastEvaluatedKey != nil)
         }
@@ -325,7 +325,7 @@ import Testing
             let request = BatchGetItemRequest(tables: [share])
             guard
                 case .batchGetItem(let response)? =
-                    cluster.send(.batchGetItem(request), of: Int(seed % 5)).response
+                    cluster.send(.batchGetItem(request), toNode: Int(seed % 5)).response
             else {
                 Issue.record("SEED=\(seed): the batch failed")
                 continue
@@ -344,9 +344,9 @@ import Testing
         let keys = (0..<16).map { Requests.key("p\($0)") }
         // Each byte takes six in JSON.
         let text = AttributeValue.string([UInt8](repeating: 1, count: 400_000))
-        for key in keys { cluster.insist(Requests.put("films", key.setting([0x77], text)), of: 0) }
+        for key in keys { cluster.insist(Requests.put("films", key.settingAttribute([0x77], to: text)), of: 0) }
         let request = BatchGetItemRequest(tables: [BatchGetTable(table: "films", keys: keys)])
-        guard case .batchGetItem(let response)? = cluster.send(.batchGetItem(request), of: 0).response
+        guard case .batchGetItem(let response)? = cluster.send(.batchGetItem(request), toNode: 0).response
         else {
             Issue.record("the batch failed")
             return
@@ -360,9 +360,9 @@ import Testing
         let number = AttributeValue.number(try DecimalNumber(text: "1e125"))
         let list = AttributeValue.list(Array(repeating: number, count: 130_000))
         for name in ["a", "b", "c"] {
-            cluster.insist(Requests.put("music", Requests.key(name).setting([0x77], list)), of: 0)
+            cluster.insist(Requests.put("music", Requests.key(name).settingAttribute([0x77], to: list)), of: 0)
         }
-        let response = cluster.send(TransactionTests.get(["a", "b", "c"]), of: 0)
+        let response = cluster.send(TransactionTests.get(["a", "b", "c"]), toNode: 0)
         #expect(response.error?.message == "Payload in response is too large.")
     }
 

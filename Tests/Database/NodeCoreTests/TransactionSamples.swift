@@ -13,10 +13,10 @@ enum TransactionSamples {
 
     private static let id = TransactionID(time: 1 << 60, number: .max)
     private static let timestamp = HybridTimestamp(time: 3, region: RegionID(0))
-    private static let use = TokenUse(token: [1, 2], fingerprint: .max)
+    private static let use = IdempotencyTokenUse(token: [1, 2], fingerprint: .max)
     private static let item = Requests.item("a", value: 1)
 
-    private static let actions: [ActionPlan] = {
+    private static let actions: [TransactionActionPlan] = {
         var update = ItemWrite(
             table: "music",
             action: .update(key: Self.item, Array("SET #n = :v".utf8))
@@ -36,7 +36,7 @@ enum TransactionSamples {
                 condition: Array("attribute_exists(a)".utf8)
             ),
         ]
-        let plans = writes.compactMap { try? ActionPlan($0) }
+        let plans = writes.compactMap { try? TransactionActionPlan($0) }
         precondition(plans.count == writes.count, "every sample can be parsed")
         return plans
     }()
@@ -48,12 +48,12 @@ enum TransactionSamples {
 
     private static let time = WallTime(nanoseconds: 1 << 60)
     private static let dated =
-        [DecidedTransaction(Self.id, isCommitted: true, writes: 7, at: Self.time)]
+        [DecidedTransaction(Self.id, isCommitted: true, writes: 7, committedAt: Self.time)]
         + Self.decided.dropFirst()
 
     private static let work: [TransactionWork] = [
         .prepare(
-            PrepareWork(
+            PrepareRequest(
                 TransactionTag(Self.id, writes: 100),
                 home: MessageSamples.group,
                 token: Self.use,
@@ -67,7 +67,7 @@ enum TransactionSamples {
         .commit(
             Self.id,
             writes: 7,
-            CommitDetails(others: [MessageSamples.group], token: nil, readUnits: [2, 400])
+            TransactionCommitInfo(others: [MessageSamples.group], token: nil, readUnits: [2, 400])
         ),
         .cancel(Self.id), .resolve([Self.id, Self.id]), .deleteRecords([]),
         .applyDecisions(Self.decided),
@@ -83,18 +83,18 @@ enum TransactionSamples {
         response.reason.version = ItemVersionInfo(previousTimestamp: Self.timestamp, previousWrite: [1])
         response.rejectsRequest = true
         response.holder = Self.id
-        response.cost = WriteCost(units: 3, collection: 9)
+        response.cost = WriteCost(units: 3, collectionBytes: 9)
         response.collectionKey = Self.item
         response.readUnits = 4
-        response.note = ItemVersionInfo(timestamp: Self.timestamp, write: [])
+        response.versionInfo = ItemVersionInfo(timestamp: Self.timestamp, write: [])
         return response
     }()
 
-    private static let record = TokenRecord(
+    private static let record = IdempotencyTokenRecord(
         fingerprint: 7,
         transaction: Self.id,
         readUnits: [2, 2],
-        at: RecordedAt(Clocks(HybridClock(mode: .hybrid, region: RegionID(0))))
+        at: RecordCreationTime(NodeClocks(HybridClock(mode: .hybrid, region: RegionID(0))))
     )
 
     private static let results: [TransactionResult] = [

@@ -17,7 +17,7 @@ import Testing
 
     /// Names whose items lie in different partitions of the table.
     static func names(_ cluster: Cluster, _ count: Int) throws -> [String] {
-        let width = Token.max / UInt64(cluster.plan.partitionsPerTable) + 1
+        let width = HashToken.max / UInt64(cluster.plan.partitionsPerTable) + 1
         var found: [Int: String] = [:]
         for number in 0..<1_000 {
             let key = try ItemKey(Requests.plain, from: Requests.key("n\(number)"))
@@ -86,7 +86,7 @@ import Testing
     func allOrNothing(partitions: Int) throws {
         let cluster = Self.cluster(1, partitions: partitions)
         let names = partitions == 1 ? ["a", "b", "c"] : try Self.names(cluster, 3)
-        let first = cluster.send(Self.write(names.map { Self.put($0, 10, ifAbsent: true) }), of: 0)
+        let first = cluster.send(Self.write(names.map { Self.put($0, 10, ifAbsent: true) }), toNode: 0)
         #expect(first.isSuccess)
         #expect(self.values(names, cluster) == [10, 10, 10])
         let again = cluster.send(
@@ -94,7 +94,7 @@ import Testing
                 Self.put(names[0], 1, ifAbsent: true), Self.add(names[1], 1),
                 Self.check(names[2], "attribute_not_exists(p)"),
             ]),
-            of: 1
+            toNode: 1
         )
         let reasons = try #require(again.error?.reasons)
         #expect(
@@ -103,16 +103,16 @@ import Testing
         #expect(self.values(names, cluster) == [10, 10, 10])
         let moved = cluster.send(
             Self.write([Self.add(names[0], -3, least: 3), Self.add(names[1], 3)]),
-            of: 2
+            toNode: 2
         )
         #expect(moved.isSuccess)
         #expect(self.values(names, cluster) == [7, 13, 10])
-        guard case .transactGetItems(let read)? = cluster.send(Self.get(names), of: 1).response
+        guard case .transactGetItems(let read)? = cluster.send(Self.get(names), toNode: 1).response
         else { throw TestFailure() }
         #expect(read.items.map { $0?.value } == [7, 13, 10])
         let twice = cluster.send(
             Self.write([Self.put(names[0], 1), Self.check(names[0], "attribute_exists(p)")]),
-            of: 0
+            toNode: 0
         )
         #expect(
             twice.error?.message
@@ -128,20 +128,20 @@ import Testing
         for count in [1, 2] {
             let token = "token-\(count)"
             let adds = names.prefix(count).map { Self.add($0, 1) }
-            #expect(cluster.send(Self.write(adds, token: token), of: 0).isSuccess)
+            #expect(cluster.send(Self.write(adds, token: token), toNode: 0).isSuccess)
             // Where others look for the token it is on record with the next tick.
             cluster.run(for: .milliseconds(50))
             // Whoever is asked, and whoever leads by then.
             let leader = try #require(cluster.leader(of: "music", partition: 0))
-            cluster.crash(leader)
+            cluster.crashNode(leader)
             cluster.run(for: .seconds(1))
             let other = (leader + 1) % 3
-            #expect(cluster.send(Self.write(adds, token: token), of: other).isSuccess)
+            #expect(cluster.send(Self.write(adds, token: token), toNode: other).isSuccess)
             for actions in [[Self.add(names[0], 2)], [Self.add(names[3], 1)]] {
-                let outcome = cluster.send(Self.write(actions, token: token), of: other)
+                let outcome = cluster.send(Self.write(actions, token: token), toNode: other)
                 #expect(outcome.error?.kind == .idempotentParameterMismatch)
             }
-            cluster.start(leader)
+            cluster.startNode(leader)
             cluster.run(for: .seconds(6))
         }
         #expect(self.values(names, cluster) == [2, 1, nil, nil])
@@ -158,9 +158,9 @@ import Testing
                 let request = Self.write(adds, token: "twins-\(round)")
                 var outcomes: [Outcome] = []
                 let first = round % 3
-                cluster.send(request, of: first) { outcomes.append($0) }
+                cluster.send(request, toNode: first) { outcomes.append($0) }
                 cluster.run(for: .microseconds(UInt64(50 * round)))
-                cluster.send(request, of: (first + 1) % 3) { outcomes.append($0) }
+                cluster.send(request, toNode: (first + 1) % 3) { outcomes.append($0) }
                 _ = cluster.run(within: .seconds(10)) { outcomes.count == 2 }
                 let kinds = outcomes.map { $0.isSuccess ? "done" : "\($0.error?.kind as Any)" }
                 #expect(kinds == ["done", "done"], "SEED=\(seed) round \(round)")
@@ -178,9 +178,9 @@ import Testing
             [Self.put(names[0], 1), Self.check(names[1], "attribute_exists(p)")],
             token: "once"
         )
-        #expect(cluster.send(request, of: 0).error?.kind == .transactionCancelled)
+        #expect(cluster.send(request, toNode: 0).error?.kind == .transactionCancelled)
         cluster.insist(Requests.put("music", Requests.item(names[1], value: 1)), of: 0)
-        #expect(cluster.send(request, of: 1).isSuccess)
+        #expect(cluster.send(request, toNode: 1).isSuccess)
         #expect(self.values(names, cluster) == [1, 1])
     }
 
@@ -206,10 +206,10 @@ import Testing
                 guard from == coordinator, Self.isWork(message) else { return true }
                 sent += 1
                 guard sent > step else { return true }
-                if sent == step + 1 { cluster.after(.zero) { cluster.crash(coordinator) } }
+                if sent == step + 1 { cluster.schedule(after: .zero) { cluster.crashNode(coordinator) } }
                 return false
             }
-            let outcome = cluster.send(Self.write(names.map { Self.put($0, 1) }), of: coordinator)
+            let outcome = cluster.send(Self.write(names.map { Self.put($0, 1) }), toNode: coordinator)
             cluster.filter = nil
             let other = (coordinator + 1) % 3
             // Marks are looked into after two seconds.
@@ -221,7 +221,7 @@ import Testing
             // Nothing is marked any more.
             for name in names {
                 let put = Requests.put("music", Requests.item(name, value: 2))
-                #expect(cluster.send(put, of: other).isSuccess, "step \(step)")
+                #expect(cluster.send(put, toNode: other).isSuccess, "step \(step)")
             }
             #expect(cluster.violations == [])
         }
@@ -235,7 +235,7 @@ import Testing
         _ machine: Int
     ) -> ServiceError.Kind? {
         for _ in 0..<20 {
-            let outcome = cluster.send(write, of: machine)
+            let outcome = cluster.send(write, toNode: machine)
             guard outcome.error?.kind == .internalServer else { return outcome.error?.kind }
             cluster.run(for: .milliseconds(10))
         }
@@ -256,11 +256,11 @@ import Testing
             }
             var outcome: Outcome?
             let request = Self.write(names.map { Self.put($0, 1) }, token: "t")
-            cluster.send(request, of: coordinator) { outcome = $0 }
+            cluster.send(request, toNode: coordinator) { outcome = $0 }
             cluster.run(for: .milliseconds(20))
             let put = Requests.put("music", Requests.item(names[1], value: 5))
-            let isHeld = cluster.send(put, of: coordinator).error?.kind == .transactionConflict
-            cluster.crash(leader)
+            let isHeld = cluster.send(put, toNode: coordinator).error?.kind == .transactionConflict
+            cluster.crashNode(leader)
             cluster.run(for: .milliseconds(900))
             if isHeld {
                 #expect(self.rejection(of: put, cluster, coordinator) == .transactionConflict)
@@ -270,7 +270,7 @@ import Testing
             cluster.run(for: .seconds(6))
             let values = self.values(names, cluster, of: coordinator)
             #expect(Set(values).count == 1, "SEED=\(seed) \(values)")
-            #expect(cluster.send(request, of: coordinator).isSuccess, "SEED=\(seed)")
+            #expect(cluster.send(request, toNode: coordinator).isSuccess, "SEED=\(seed)")
             #expect(self.values(names, cluster, of: coordinator) == [1, 1])
             #expect(cluster.violations == [])
         }
@@ -278,9 +278,9 @@ import Testing
 
     @Test(
         "a decision that comes after recovery's is none",
-        arguments: [nil, .decidedTwice] as [Primitives.Bug?]
+        arguments: [nil, .decidedTwice] as [Primitives.InjectedBug?]
     )
-    func lateDecision(bug: Primitives.Bug?) throws {
+    func lateDecision(bug: Primitives.InjectedBug?) throws {
         var plan = Cluster.Plan(seed: 8)
         plan.partitionsPerTable = 4
         plan.tune = { $0.bug = bug }
@@ -300,7 +300,7 @@ import Testing
         }
         let request = Self.write([Self.put(names[0], 1), Self.put(names[other], 1)])
         var outcome: Outcome?
-        cluster.send(request, of: coordinator) { outcome = $0 }
+        cluster.send(request, toNode: coordinator) { outcome = $0 }
         cluster.run(for: .seconds(4))
         #expect(outcome == nil)
         isLate = true
@@ -326,7 +326,7 @@ import Testing
             }
         }
         let request = Self.write([Self.put(names[0], 1), Self.put(names[other], 1)])
-        cluster.send(request, of: leaders[other]) { _ in }
+        cluster.send(request, toNode: leaders[other]) { _ in }
         cluster.run(for: .seconds(1))
         #expect(self.held(cluster) == [], "who is young may still be decided about")
         cluster.run(for: .seconds(3))
@@ -342,7 +342,7 @@ import Testing
 
     private func held(_ cluster: Cluster) -> [TransactionReport.StuckIntents] {
         cluster.machines.compactMap(\.process).flatMap {
-            $0.loop.node.reporter.transactionReport(now: cluster.now).held
+            $0.loop.node.reporter.transactionReport(now: cluster.now).stuckIntents
         }
     }
 
@@ -354,7 +354,7 @@ import Testing
             let item = Requests.item(name, value: 0, padding: 390 << 10)
             cluster.insist(Requests.put("music", item), of: 0)
         }
-        #expect(cluster.send(Self.write(names.map { Self.add($0, 1) }), of: 0).isSuccess)
+        #expect(cluster.send(Self.write(names.map { Self.add($0, 1) }), toNode: 0).isSuccess)
         #expect(self.values(names, cluster) == names.map { _ in 1 })
         #expect(cluster.violations == [])
     }
@@ -376,7 +376,7 @@ import Testing
             return true
         }
         // The second look at the other partition takes its time.
-        cluster.send(Self.get([names[1], names[0]]), of: coordinator) { outcome = $0 }
+        cluster.send(Self.get([names[1], names[0]]), toNode: coordinator) { outcome = $0 }
         _ = cluster.run(within: .seconds(1), every: .microseconds(20)) { looks == 1 }
         cluster.setLatency(from: coordinator, to: leader, .milliseconds(50))
         cluster.insist(Requests.put("music", Requests.item(names[1], value: 1)), of: leader)

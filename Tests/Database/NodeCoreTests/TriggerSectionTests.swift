@@ -40,6 +40,6 @@ import Testing
             samples.append(writer.bytes)
         }
         let golden = GoldenBytes("trigger-section")
-        #expect(try golden.differences(samples, from: Formats.recordSections) == [])
+        #expect(try golden.differences(samples, from: FormatVersions.recordSections) == [])
     }
 }

@@ -32,24 +32,24 @@ import Testing
     }
 
     /// A reader at the beginning of a stream.
-    private var reader: TriggerReader {
+    private var reader: TriggerStreamReader {
         let made = self.wall(1)
         let trigger = Trigger(1, stream: made, .trimHorizon, TriggerSettings(), createdAt: made)
-        return TriggerReader(trigger, PartitionID(2), at: StreamPosition(number: 0))
+        return TriggerStreamReader(trigger, PartitionID(2), at: StreamPosition(number: 0))
     }
 
     /// A lane with so many changes, of which the first batch is with the function.
-    private func calling(_ settings: TriggerSettings, changes: UInt64) -> TriggerLane {
-        var lane = TriggerLane()
+    private func calling(_ settings: TriggerSettings, changes: UInt64) -> TriggerDeliveryQueue {
+        var lane = TriggerDeliveryQueue()
         for sequence in 1...changes { lane.append(self.change(sequence), now: self.at(1)) }
         lane.makeBatch(settings, nil, now: self.at(1), wall: self.wall(100))
-        #expect(lane.dueBatch(now: self.at(1)) != nil)
+        #expect(lane.nextDueBatch(now: self.at(1)) != nil)
         lane.markInvoked(1, now: self.at(1))
         return lane
     }
 
-    private func due(_ lane: TriggerLane, _ seconds: UInt64 = 60) -> [UInt64]? {
-        lane.dueBatch(now: self.at(seconds))?.changes.map(\.sequence)
+    private func due(_ lane: TriggerDeliveryQueue, _ seconds: UInt64 = 60) -> [UInt64]? {
+        lane.nextDueBatch(now: self.at(seconds))?.changes.map(\.sequence)
     }
 
     @Test("one batch is under way at a time, and the next begins behind it") func order() {
@@ -66,7 +66,7 @@ import Testing
     @Test("a batch that is not full waits for its window") func window() {
         var settings = TriggerSettings()
         settings.batchWindow = 5
-        var lane = TriggerLane()
+        var lane = TriggerDeliveryQueue()
         lane.append(self.change(1), now: self.at(1))
         lane.makeBatch(settings, nil, now: self.at(5), wall: self.wall(100))
         #expect(self.due(lane) == nil)
@@ -79,7 +79,7 @@ import Testing
         settings.retriesMax = 1
         var lane = self.calling(settings, changes: 2)
         #expect(lane.handleResponse(.failed("no"), settings, now: self.at(2)) == nil)
-        #expect(lane.dueBatch(now: self.at(2)) == nil)
+        #expect(lane.nextDueBatch(now: self.at(2)) == nil)
         #expect(self.due(lane) == [1, 2])
         lane.markInvoked(2, now: self.at(3))
         let lost = lane.handleResponse(.failed("no"), settings, now: self.at(3))
@@ -125,11 +125,11 @@ import Testing
     @Test("changes that are too old are left out") func age() {
         var settings = TriggerSettings()
         settings.ageMax = 60
-        var lane = TriggerLane()
+        var lane = TriggerDeliveryQueue()
         lane.append(self.change(1, second: 100), now: self.at(1))
         lane.append(self.change(2, second: 150), now: self.at(1))
         lane.makeBatch(settings, nil, now: self.at(1), wall: self.wall(170))
-        let old = lane.removeExpired(settings, wall: self.wall(170))
+        let old = lane.removeExpiredChanges(settings, wall: self.wall(170))
         #expect(old?.changes.map(\.sequence) == [1])
         #expect(self.due(lane) == [2])
     }
@@ -137,16 +137,16 @@ import Testing
     @Test("a tumbling window has its own batches, and an end") func tumbling() {
         var settings = TriggerSettings()
         settings.tumblingWindow = 10
-        var lane = TriggerLane()
+        var lane = TriggerDeliveryQueue()
         lane.append(self.change(1, second: 101), now: self.at(1))
         lane.append(self.change(2, second: 112), now: self.at(1))
         lane.makeBatch(settings, nil, now: self.at(1), wall: self.wall(113))
         #expect(self.due(lane) == [1])
-        let open = TriggerWindow(start: 100, end: 110, state: Array("{}".utf8))
+        let open = TumblingWindow(start: 100, end: 110, state: Array("{}".utf8))
         lane.markInvoked(1, now: self.at(1))
         #expect(lane.handleResponse(Self.done, settings, now: self.at(1)) == nil)
         lane.makeBatch(settings, open, now: self.at(1), wall: self.wall(113))
-        let last = lane.dueBatch(now: self.at(1))
+        let last = lane.nextDueBatch(now: self.at(1))
         #expect(last?.changes.isEmpty == true)
         #expect(last?.window?.isOver == true)
     }
@@ -171,14 +171,14 @@ import Testing
             .init(),
             createdAt: self.wall(1)
         )
-        var reader = TriggerReader(
+        var reader = TriggerStreamReader(
             trigger,
             PartitionID(2),
             at: StreamPosition(number: 0),
             state: []
         )
         reader.enqueue(self.change(7), now: self.at(1))
-        #expect(reader.dueCheckpoint(now: self.at(2), catalog: 1)?.position.number == 7)
+        #expect(reader.makeCheckpointIfDue(now: self.at(2), catalog: 1)?.position.number == 7)
         #expect(reader.first?.sequence == 7)
     }
 }

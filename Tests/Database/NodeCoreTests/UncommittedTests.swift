@@ -44,7 +44,7 @@ import Testing
             case .condition:
                 (Requests.item("a", 1, value: 0), Requests.add("music", key, least: 5))
             case .wrongType:
-                (key.setting(Array("v".utf8), .string([0x61])), Requests.add("music", key))
+                (key.settingAttribute(Array("v".utf8), to: .string([0x61])), Requests.add("music", key))
             case .collection: (large, Requests.put("music", neighbour))
             case .collectionInBatch: (large, Requests.write("music", [.put(neighbour)]))
             }
@@ -52,9 +52,9 @@ import Testing
         cluster.run(for: .seconds(1))
         // Its lease lasts a little longer.
         cluster.isolate(leader)
-        cluster.send(Requests.put("music", lost), of: leader) { _ in }
+        cluster.send(Requests.put("music", lost), toNode: leader) { _ in }
         cluster.run(for: .milliseconds(1))
-        let outcome = cluster.send(asked, of: leader)
+        let outcome = cluster.send(asked, toNode: leader)
         #expect(outcome.error?.kind == .internalServer, "\(outcome)")
         cluster.healAll()
         cluster.insist(asked, of: leader)
@@ -62,8 +62,8 @@ import Testing
         cluster.insist(Requests.delete("music", Requests.key("a", 2)), of: leader)
         cluster.run(for: .seconds(1))
         let next = try #require(cluster.leader(of: "music", partition: 0))
-        cluster.send(Requests.put("music", lost), of: next) { _ in }
-        let rejection = try #require(cluster.send(asked, of: next).error)
+        cluster.send(Requests.put("music", lost), toNode: next) { _ in }
+        let rejection = try #require(cluster.send(asked, toNode: next).error)
         #expect(rejection.kind != .internalServer)
         #expect(cluster.violations == [])
     }

@@ -11,17 +11,17 @@ private func key(_ number: UInt64, padding: Int = 0) -> ItemKey {
     return ItemKey(trusted: token + [UInt8](repeating: 0, count: 2 + padding))
 }
 
-extension FrequentKeys {
+extension HeavyHitterSketch {
     fileprivate mutating func read(_ key: ItemKey, _ weight: UInt64 = 1, of table: UInt64 = 1) {
-        self.add(key, hash: key.token, of: TableID(table), reads: weight, writes: 0)
+        self.recordAccess(key, hash: key.token, of: TableID(table), reads: weight, writes: 0)
     }
 }
 
 @Suite("The keys that weigh most") struct FrequentKeysTests {
     @Test("ten thousand are counted exactly, and counting begins anew") func exact() throws {
-        var keys = FrequentKeys(writeWeight: 3)
+        var keys = HeavyHitterSketch(writeWeight: 3)
         for number in 1...10_000 as ClosedRange<UInt64> { keys.read(key(number), number) }
-        keys.add(key(7), hash: 7, of: TableID(1), reads: 0, writes: 4_000)
+        keys.recordAccess(key(7), hash: 7, of: TableID(1), reads: 0, writes: 4_000)
         keys.read(key(7), of: 2)
         let rankings = keys.takeRankings { _ in 2 }
         try #require(rankings.map(\.table) == [TableID(1), TableID(2)])
@@ -39,14 +39,14 @@ extension FrequentKeys {
     )
     func bounds(seed: UInt64) throws {
         var random = SplitMix64(seed: seed)
-        var keys = FrequentKeys(kept: 50, writeWeight: 3)
+        var keys = HeavyHitterSketch(kept: 50, writeWeight: 3)
         var truth: [UInt64: UInt64] = [:]
         for step in 0..<10_000 as Range<UInt64> {
             // The hot ones change half way, so that some were forgotten before.
             let number =
                 random.chance(1, outOf: 4)
-                ? random.below(4) + step / 5_000 * 4 : random.below(3_000)
-            let weight = 1 + random.below(8)
+                ? random.next(below: 4) + step / 5_000 * 4 : random.next(below: 3_000)
+            let weight = 1 + random.next(below: 8)
             keys.read(key(number), weight)
             truth[number, default: 0] += weight
             try #require(keys.count < 100)
@@ -64,7 +64,7 @@ extension FrequentKeys {
     }
 
     @Test("of long keys fewer are kept") func longKeys() {
-        var keys = FrequentKeys(kept: 100, writeWeight: 1)
+        var keys = HeavyHitterSketch(kept: 100, writeWeight: 1)
         for number in 0..<1_000 as Range<UInt64> {
             keys.read(key(number, padding: 2_000))
             #expect(keys.count <= 20)
@@ -85,14 +85,14 @@ extension FrequentKeys {
 
     @Test("an error counts alike whether this node or another has made it") func relayed() throws {
         let get = try Self.operation("GetItem", #"{"TableName":"one","Key":{"k":{"S":"a"}}}"#)
-        var (own, relayed) = (RequestLedger(), RequestLedger())
+        var (own, relayed) = (RequestMetricsRecorder(), RequestMetricsRecorder())
         for kind in ServiceError.Kind.allCases {
             let error = ServiceError(kind, "why")
             let body = ResponseEncoder.encode(error)
-            own.count(get, .failure(error), latency: 1)
-            relayed.count(
+            own.recordOperation(get, outcome: .failure(error), latency: 1)
+            relayed.recordOperation(
                 get,
-                .relayed(status: UInt16(kind.status), fields: [], body: body),
+                outcome: .relayed(status: UInt16(kind.status), fields: [], body: body),
                 latency: 1
             )
         }
@@ -118,10 +118,10 @@ extension FrequentKeys {
         let (held, refused) = (
             CancellationReason(.transactionConflict), CancellationReason(.throttlingError)
         )
-        var ledger = RequestLedger()
-        ledger.count(write, .success(.done, nil), latency: 5)
-        ledger.count(write, .failure(.transactionCancelled([held, .none, held])), latency: 5)
-        ledger.count(write, .failure(.transactionCancelled([.none, refused, .none])), latency: 5)
+        var ledger = RequestMetricsRecorder()
+        ledger.recordOperation(write, outcome: .success(.done, nil), latency: 5)
+        ledger.recordOperation(write, outcome: .failure(.transactionCancelled([held, .none, held])), latency: 5)
+        ledger.recordOperation(write, outcome: .failure(.transactionCancelled([.none, refused, .none])), latency: 5)
         #expect(ledger.rows.map(\.table) == ["one", "two"])
         #expect(ledger.rows.map(\.latencies.sum) == [5, 5])
         #expect(ledger.rows.map(\.conflicts) == [2, 0])

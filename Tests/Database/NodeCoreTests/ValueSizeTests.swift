@@ -11,7 +11,7 @@ import Testing
         // An effect also has a tag byte.
         #expect(MemoryLayout<Effect>.size <= 33)
         #expect(MemoryLayout<Message>.size <= 17)
-        #expect(MemoryLayout<Origin>.size <= 9)
+        #expect(MemoryLayout<OperationOrigin>.size <= 9)
         #expect(MemoryLayout<OperationOutcome>.size <= 16)
         #expect(MemoryLayout<GetItemResponse>.size <= 16)
         #expect(MemoryLayout<ItemChangedResponse>.size <= 32)

@@ -44,13 +44,13 @@ final class CounterClients {
     }
 
     private func target() -> Int {
-        self.targets[Int(self.random.below(UInt64(self.targets.count)))]
+        self.targets[Int(self.random.next(below: UInt64(self.targets.count)))]
     }
 
     private func again(_ next: @escaping () -> Void) {
         guard self.isRunning else { return }
-        let pause = Nanoseconds.milliseconds(1) + self.random.below(.milliseconds(15))
-        self.cluster.after(pause, next)
+        let pause = Nanoseconds.milliseconds(1) + self.random.next(below: .milliseconds(15))
+        self.cluster.schedule(after: pause, next)
     }
 
     private func write() {
@@ -62,7 +62,7 @@ final class CounterClients {
         let operation =
             least > 0
             ? Requests.add(self.table, key, least: least) : Requests.add(self.table, key)
-        self.cluster.send(operation, of: self.target()) { outcome in
+        self.cluster.send(operation, toNode: self.target()) { outcome in
             if outcome.isSuccess {
                 self.acknowledged += 1
                 self.acknowledgedAt = self.cluster.now
@@ -80,7 +80,7 @@ final class CounterClients {
         guard self.isRunning else { return }
         let least = max(self.acknowledged, self.seen)
         let operation = Requests.get(self.table, Requests.key(self.name))
-        self.cluster.send(operation, of: self.target()) { outcome in
+        self.cluster.send(operation, toNode: self.target()) { outcome in
             if case .getItem? = outcome.response {
                 self.reads += 1
                 self.saw(outcome.item?.value ?? 0, least: least, "a strong read")
@@ -140,7 +140,7 @@ final class DeletingClients {
     func stop() { self.isRunning = false }
 
     private func target() -> Int {
-        self.targets[Int(self.random.below(UInt64(self.targets.count)))]
+        self.targets[Int(self.random.next(below: UInt64(self.targets.count)))]
     }
 
     private func make() {
@@ -148,11 +148,11 @@ final class DeletingClients {
         self.made += 1
         let name = "short-lived-\(self.made)"
         let item = Requests.item(name, value: 1)
-        self.cluster.send(Requests.put(self.table, item), of: self.target()) { outcome in
+        self.cluster.send(Requests.put(self.table, item), toNode: self.target()) { outcome in
             guard outcome.isSuccess else { return self.again() }
             self.cluster.send(
                 Requests.delete(self.table, Requests.key(name)),
-                of: self.target()
+                toNode: self.target()
             ) { outcome in
                 if outcome.isSuccess { self.deleted.append(name) }
                 self.again()
@@ -161,8 +161,8 @@ final class DeletingClients {
     }
 
     private func again() {
-        let pause = Nanoseconds.milliseconds(1) + self.random.below(.milliseconds(15))
-        self.cluster.after(pause) { self.make() }
+        let pause = Nanoseconds.milliseconds(1) + self.random.next(below: .milliseconds(15))
+        self.cluster.schedule(after: pause) { self.make() }
     }
 
     func verify() {

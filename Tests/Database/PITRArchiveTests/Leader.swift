@@ -14,7 +14,7 @@ final class Leader {
     let vault: MemoryBackupStore
     let store = MemoryStore()
     var partition: Partition
-    var clocks = Clocks(HybridClock(mode: .hybrid, region: RegionID(0), unskewedOrigin: 0))
+    var clocks = NodeClocks(HybridClock(mode: .hybrid, region: RegionID(0), unskewedOrigin: 0))
     /// The vault has the log up to this entry.
     var stored: UInt64 = 0
     private(set) var file: ArchiveFile?
@@ -36,7 +36,7 @@ final class Leader {
         )
         self.partition.becameLeader()
         guard !isChild else { return }
-        try self.run(self.partition.proposal(.switched(7, catalog: 1, at: .at(1))))
+        try self.run(self.partition.makeArchiveProposal(.switched(7, catalog: 1, at: .at(1))))
         self.stored = self.partition.appliedIndex
     }
 
@@ -51,13 +51,13 @@ final class Leader {
     // MARK: The log
 
     func run(_ proposal: Proposal) throws {
-        let payload = self.partition.payload(of: proposal, self.clocks)
+        let payload = self.partition.makeLogPayload(for: proposal, clocks: self.clocks)
         self.log.append(payload)
         self.partition.didPropose(proposal, at: UInt64(self.log.count))
-        try self.partition.apply(payload, at: UInt64(self.log.count), self.store)
+        try self.partition.applyLogEntry(payload, at: UInt64(self.log.count), self.store)
         self.partition.persistMeta(into: self.store)
         try self.store.commit()
-        self.partition.turnCommitted()
+        self.partition.storeDidCommit()
     }
 
     /// Nil deletes; a key of another partition is passed over.
@@ -65,7 +65,7 @@ final class Leader {
         let request = try Self.request(name, value)
         guard self.partition.range.contains(request.key.bytes) else { return }
         self.clocks.now = Instant(nanoseconds: time)
-        let decided = try self.partition.evaluate(request, &self.clocks, self.store)
+        let decided = try self.partition.evaluateWrite(request, clocks: &self.clocks, store: self.store)
         if case .proposal(let proposal, _) = decided { try self.run(proposal) }
     }
 
@@ -74,8 +74,8 @@ final class Leader {
     /// Raises the watermark as far as it can be, and writes a block.
     func reach(_ time: UInt64) throws {
         self.clocks.now = Instant(nanoseconds: time)
-        let watermark = self.partition.nextWatermark(self.clocks, leadingSince: .zero)
-        try self.run(self.partition.proposal(.reached(watermark, cursor: self.stored)))
+        let watermark = self.partition.nextArchiveWatermark(self.clocks, leadingSince: .zero)
+        try self.run(self.partition.makeArchiveProposal(.reached(watermark, cursor: self.stored)))
         try self.writeBlock()
     }
 
@@ -117,7 +117,7 @@ final class Leader {
 
     /// Closes, and gives heirs all that it has.
     func bequeath(to children: [Leader]) throws {
-        try self.run(self.partition.proposal(.began(children[0].partition.id, catalog: 2)))
+        try self.run(self.partition.makeTransferProposal(.began(children[0].partition.id, catalog: 2)))
         let start = self.partition.appliedIndex
         let items = try self.partition.nextCopyChunk(
             from: .init(),
@@ -125,14 +125,14 @@ final class Leader {
             recordsMax: .max,
             self.store
         )
-        try self.run(try #require(self.partition.closingProposal(cursor: start, self.clocks)))
+        try self.run(try #require(self.partition.makeCloseProposal(cursor: start, clocks: self.clocks)))
         try self.writeBlock()
-        var collector = TransferCollector(self.partition.id, after: start, bytesMax: .max)
-        try collector.collect(self.log[Int(start)], at: start + 1)
+        var collector = TransferChangeCollector(self.partition.id, after: start, bytesMax: .max)
+        try collector.collectLogEntry(self.log[Int(start)], at: start + 1)
         for child in children {
-            for transferBatch in [items.transferBatch, self.partition.transferBatch(from: collector)] {
-                let share = transferBatch.restricted(to: child.partition.range)
-                let decided = try child.partition.evaluate(share, child.store)
+            for transferBatch in [items.transferBatch, self.partition.makeTransferBatch(from: collector)] {
+                let share = transferBatch.filtered(toRange: child.partition.range)
+                let decided = try child.partition.evaluateTransferBatch(share, store: child.store)
                 if case .proposal(let proposal) = decided { try child.run(proposal) }
             }
             child.stored = child.partition.archiving.cursor
@@ -153,11 +153,11 @@ extension MemoryBackupStore {
 
     /// The values of the items at a time, by their names.
     func values(at time: UInt64, sliceBytes: Int = .max) throws(ArchiveError) -> [String: Int] {
-        var table = try RestoreTimeline(self).table(at: .at(time))
+        var table = try RestoreTimeline(self).pointInTimeTable(at: .at(time))
         table.sliceBytes = sliceBytes
         var values: [String: Int] = [:]
         for part in 0..<table.parts {
-            try table.read(part: part) { _, item in
+            try table.forEachItem(inPart: part) { _, item in
                 let name = String(decoding: item[[0x70]]?.string ?? [], as: UTF8.self)
                 #expect(values.updateValue(item.value ?? -1, forKey: name) == nil)
                 return true

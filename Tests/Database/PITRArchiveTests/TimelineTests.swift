@@ -54,8 +54,8 @@ import Testing
         try leader.write("b", 4, at: 52)
         try leader.reach(60)
         var told: [UInt64: [Int?]] = [:]
-        let table = try RestoreTimeline(self.vault).table(at: .at(60), since: .at(20))
-        try table.changes(since: .at(20), part: 0) { change in
+        let table = try RestoreTimeline(self.vault).pointInTimeTable(at: .at(60), since: .at(20))
+        try table.forEachChange(since: .at(20), part: 0) { change in
             told[change.time.nanoseconds] = [change.former?.value, change.current?.value]
             return true
         }
@@ -68,7 +68,7 @@ import Testing
     {
         let file = try #require(try self.leader().file)
         let bytes = try #require(self.vault.files[file])
-        let first = try #require(ArchiveBlock.lengths(bytes)).whole
+        let first = try #require(ArchiveBlock.decodeLengths(bytes)).whole
         for length in bytes.indices {
             self.vault.files[file] = Array(bytes[..<length])
             #expect(try self.vault.window == (length < first ? nil : 10...25), "\(length) bytes")
@@ -105,11 +105,11 @@ import Testing
             self.vault.snapshots[1] = copy
         }
         let store = try #require(copy.stores["n1"])
-        let key = PartitionKeys.item(PartitionID(1), try Leader.request("a", 1).key)
+        let key = PartitionStoreKeys.itemRecordKey(PartitionID(1), try Leader.request("a", 1).key)
         var record = try #require(try store.get(.item, key))
         record[record.count - 1] ^= 1
         for value in [record, nil] {
-            store.write(.item, key, value)
+            store.writeImmediately(.item, key: key, value: value)
             expectDamaged()
         }
     }
@@ -121,7 +121,7 @@ import Testing
         leader.beginFile(after: 2)
         try leader.write("a", 5, at: 50)
         try leader.reach(55)
-        #expect(try RestoreTimeline(self.vault).table(at: .at(55)).totals().items == 2)
+        #expect(try RestoreTimeline(self.vault).pointInTimeTable(at: .at(55)).itemCountAndSize().items == 2)
         self.vault.files[file]?.removeLast(20)
         self.vault.files[file]?[80] ^= 1
         #expect(try self.vault.window == 10...55)
@@ -216,7 +216,7 @@ import Testing
     func transaction(sleep: UInt64) throws {
         let leader = try self.leader()
         let tag = TransactionTag(TransactionID(time: 1, requestHash: 1, nonce: 1), writes: 1)
-        let share = TransactionShare(
+        let share = PartitionSubtransaction(
             tag,
             home: PartitionID(9),
             token: nil,
@@ -224,19 +224,19 @@ import Testing
             actions: [try Leader.request("c", 1)]
         )
         leader.clocks.now = Instant(nanoseconds: 50)
-        let prepared = try leader.partition.evaluate(share, &leader.clocks, leader.store)
+        let prepared = try leader.partition.evaluatePrepare(share, clocks: &leader.clocks, store: leader.store)
         if case .proposals(let proposals, _) = prepared { try proposals.forEach(leader.run) }
         // The machine sleeps, which only wall clocks count.
         if sleep > 0 { leader.clocks.hybrid.setUnskewedOrigin(sleep, now: Instant(nanoseconds: 65)) }
         try leader.reach(70)
         #expect(try #require(try self.vault.window).upperBound < 50)
-        let committed = try leader.partition.evaluate(
-            committing: tag.id,
+        let committed = try leader.partition.evaluateCommit(
+            of: tag.id,
             writes: nil,
-            nil,
+            details: nil,
             decidedAt: .at(60),
-            &leader.clocks,
-            leader.store
+            clocks: &leader.clocks,
+            store: leader.store
         )
         if case .proposals(let proposals, _) = committed { try proposals.forEach(leader.run) }
         try leader.reach(80)

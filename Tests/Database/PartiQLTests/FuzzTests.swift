@@ -36,13 +36,13 @@ import Testing
 
     private static func mutated(_ random: inout SplitMix64) -> [UInt8] {
         func pick(_ choices: [[UInt8]]) -> [UInt8] {
-            choices[Int(random.below(UInt64(choices.count)))]
+            choices[Int(random.next(below: UInt64(choices.count)))]
         }
         var text = pick(self.seeds)
-        for _ in 0..<random.below(5) {
-            let position = Int(random.below(UInt64(text.count + 1)))
-            let end = min(text.count, position + Int(random.below(20)))
-            switch random.below(5) {
+        for _ in 0..<random.next(below: 5) {
+            let position = Int(random.next(below: UInt64(text.count + 1)))
+            let end = min(text.count, position + Int(random.next(below: 20)))
+            switch random.next(below: 5) {
             case 0 where position < text.count:
                 text[position] = UInt8(truncatingIfNeeded: random.next())
             case 1: text.insert(contentsOf: pick(self.fragments), at: position)
@@ -50,7 +50,7 @@ import Testing
             case 3: text.removeSubrange(position..<end)
             default:
                 let other = pick(self.seeds)
-                text = Array(text[..<position]) + other[Int(random.below(UInt64(other.count)))...]
+                text = Array(text[..<position]) + other[Int(random.next(below: UInt64(other.count)))...]
             }
         }
         return text
@@ -81,8 +81,8 @@ import Testing
             if String(decoding: text, as: UTF8.self).utf8.elementsEqual(text) {
                 #expect(throws: Never.self) { try Item(validating: insertion.item.bytes) }
             }
-            try? insertion.check(self.schema)
-        case .update(let change), .delete(let change): _ = try? change.key(self.schema)
+            try? insertion.validateKey(against: self.schema)
+        case .update(let change), .delete(let change): _ = try? change.extractPrimaryKey(self.schema)
         }
         return true
     }

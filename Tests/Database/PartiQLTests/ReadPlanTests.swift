@@ -25,21 +25,21 @@ import Testing
     }
 
     private static func condition(_ random: inout SplitMix64, depth: Int) -> String {
-        let number = random.below(4) + 1
-        switch random.below(depth > 0 ? 16 : 11) {
-        case 0...2: return "pk = '\(["a", "b", "c"][Int(random.below(3))])'"
+        let number = random.next(below: 4) + 1
+        switch random.next(below: depth > 0 ? 16 : 11) {
+        case 0...2: return "pk = '\(["a", "b", "c"][Int(random.next(below: 3))])'"
         case 3: return "sk = \(number)"
-        case 4: return "sk \([">", "<=", "<>"][Int(random.below(3))]) \(number)"
+        case 4: return "sk \([">", "<=", "<>"][Int(random.next(below: 3))]) \(number)"
         case 5: return "sk BETWEEN 2 AND \(number + 1)"
-        case 6: return "x = \(random.below(2) + 1)"
-        case 7: return "pk IN ['a', '\(["b", "c"][Int(random.below(2))])']"
+        case 6: return "x = \(random.next(below: 2) + 1)"
+        case 7: return "pk IN ['a', '\(["b", "c"][Int(random.next(below: 2))])']"
         case 8: return "sk IN [\(number), 5]"
         // What a call holds is not what it gives.
         case 9:
-            let key = ["pk", "sk"][Int(random.below(2))]
-            return "\(key) = size('\(["a", "bb"][Int(random.below(2))])')"
+            let key = ["pk", "sk"][Int(random.next(below: 2))]
+            return "\(key) = size('\(["a", "bb"][Int(random.next(below: 2))])')"
         case 10:
-            return "sk \(["IN [1, size('abc')]", "BETWEEN 1 AND size('ab')"][Int(random.below(2))])"
+            return "sk \(["IN [1, size('abc')]", "BETWEEN 1 AND size('ab')"][Int(random.next(below: 2))])"
         case 11: return "NOT (\(self.condition(&random, depth: depth - 1)))"
         case 12, 13:
             let left = self.condition(&random, depth: depth - 1)
@@ -51,7 +51,7 @@ import Testing
     }
 
     private static func expression(_ clause: TranslatedClause) throws -> ConditionExpression {
-        var names = try Substitutions(
+        var names = try ExpressionPlaceholders(
             names: clause.namePlaceholders.map { (key: $0.placeholder, name: $0.name) },
             values: clause.valuePlaceholders.map { (key: $0.placeholder, value: $0.value) },
             isPartiQL: true
@@ -94,7 +94,7 @@ import Testing
     func points(seed: UInt64) throws {
         var random = SplitMix64(seed: seed)
         func pick<Element>(_ choices: [Element]) -> Element {
-            choices[Int(random.below(UInt64(choices.count)))]
+            choices[Int(random.next(below: UInt64(choices.count)))]
         }
         func mostly(_ usual: [String], _ odd: [String]) -> String {
             pick(random.chance(9, outOf: 10) ? usual : odd)
@@ -107,7 +107,7 @@ import Testing
                 "\(mostly(usual, names)) \(mostly(["="], ["<", "IN"])) "
                     + mostly(usual[0] == "pk" ? ["'a'", "?"] : ["?", "1", "1.50"], values)
             }
-            let count = random.chance(4, outOf: 5) ? 2 : 1 + 2 * Int(random.below(2))
+            let count = random.chance(4, outOf: 5) ? 2 : 1 + 2 * Int(random.next(below: 2))
             let condition = conditions[..<count].joined(separator: mostly([" AND "], [" OR "]))
             let end = mostly(["", " "], [";", " AND", " -- why", " ORDER BY sk"])
             let table = mostly(["music", "\"music\""], ["music.i", "table", "\"music\".i"])
@@ -116,7 +116,7 @@ import Testing
             )
             let parameters = pick([[], ["a"], [1], ["a", 1], ["", 1]] as [[AttributeValue]])
             guard let point = PointRead(parsing: text, parameters: parameters),
-                let key = point.key(Self.schema)
+                let key = point.primaryKey(for: Self.schema)
             else { continue }
             taken += 1
             let statement = try Statement(parsing: text, parameters: parameters)
@@ -125,7 +125,7 @@ import Testing
                 continue
             }
             let plan = try ReadPlan(selection, keys: Self.schema, isIndex: false)
-            #expect(plan.singleItemBranch(keys: Self.schema)?.key(Self.schema) == key)
+            #expect(plan.singleItemLookup(keys: Self.schema)?.makePrimaryKey(Self.schema) == key)
             #expect(selection.list == nil && selection.source.index == nil)
             #expect(selection.source.table == point.table)
         }

@@ -7,8 +7,8 @@ import Testing
         let bytes = Array(text.utf8)
         var pieces: [String] = []
         var offset = 0
-        while let start = StatementText.start(in: bytes, from: offset) {
-            let piece = StatementText.extent(of: bytes, from: start)
+        while let start = StatementText.findStatementStart(in: bytes, from: offset) {
+            let piece = StatementText.findStatementSpan(in: bytes, from: start)
             let quote = piece.openQuote.map { String(Unicode.Scalar($0)) } ?? ""
             pieces.append(
                 String(decoding: bytes[piece.range], as: UTF8.self)
@@ -40,6 +40,6 @@ import Testing
         ]
     )
     func quoted(name: String, expected: String) {
-        #expect(StatementText.quoted(name) == expected)
+        #expect(StatementText.quoteIdentifier(name) == expected)
     }
 }

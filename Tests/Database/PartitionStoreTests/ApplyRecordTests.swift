@@ -15,7 +15,7 @@ struct ApplyRecordTests {
 
     static func recording(_ region: UInt8, mode: HybridClock.Mode = .hybrid) -> Rig {
         var rig = Rig(region: region, mode: mode)
-        rig.partition.recordApplies(
+        rig.partition.startRecordingWrites(
             initialPartitions: PartitionID(3)...PartitionID(3),
             isHybrid: mode == .hybrid
         )
@@ -28,7 +28,7 @@ struct ApplyRecordTests {
         for write in ["w1", "w2"] { _ = try rig.evaluate(Self.put(write)) }
         _ = try rig.evaluate(Rig.delete("a", 1))
         try rig.settle()
-        let records = rig.partition.takeApplyRecords()
+        let records = rig.partition.takeAppliedWriteRecords()
         #expect(records.map(\.index) == [1, 2, 3])
         #expect(records.map(\.write) == [Array("w1".utf8), Array("w2".utf8), nil])
         #expect(records.map(\.isDelete) == [false, false, true])
@@ -36,7 +36,7 @@ struct ApplyRecordTests {
         #expect(records.map(\.previousTimestamp) == [nil, records[0].timestamp, records[1].timestamp])
         #expect(records.allSatisfy { $0.initialPartition == PartitionID(3) && $0.table == "music" })
         #expect(records[0].key == Rig.key("a", 1).bytes)
-        #expect(rig.partition.takeApplyRecords().isEmpty)
+        #expect(rig.partition.takeAppliedWriteRecords().isEmpty)
     }
 
     @Test("another region's change is applied or refused, against what is stored")
@@ -49,7 +49,7 @@ struct ApplyRecordTests {
         try rig.run(Self.put("new"))
         _ = try rig.receive(batch)
         try rig.settle()
-        let records = rig.partition.takeApplyRecords()
+        let records = rig.partition.takeAppliedWriteRecords()
         #expect(records.map(\.decision) == [.applied, .older])
         #expect(records[1].write == Array("old".utf8))
         #expect(records[1].timestamp.region == RegionID(1))
@@ -60,7 +60,7 @@ struct ApplyRecordTests {
     func off() throws {
         var rig = Rig()
         try rig.run(Self.put("w1"))
-        #expect(rig.partition.takeApplyRecords().isEmpty)
+        #expect(rig.partition.takeAppliedWriteRecords().isEmpty)
     }
 
     @Test("a write that loses to a greater wall stamp is on record as refused")
@@ -71,7 +71,7 @@ struct ApplyRecordTests {
         try source.run(Self.put("ahead"))
         _ = try rig.receive(try #require(try source.batch(after: ReplicationCursor())))
         try rig.run(Self.put("lost"))
-        let records = rig.partition.takeApplyRecords()
+        let records = rig.partition.takeAppliedWriteRecords()
         #expect(records.map(\.decision) == [.applied, .older])
         #expect(records[1].write == Array("lost".utf8))
         #expect(records[1].previousTimestamp == records[0].timestamp)

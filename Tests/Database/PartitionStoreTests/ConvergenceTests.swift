@@ -30,16 +30,16 @@ private struct Sea {
         self.rigs = (0..<3).map { Rig(region: UInt8($0), id: UInt64(10 + $0), mode: mode) }
         self.cursors = .init(repeating: .init(repeating: ReplicationCursor(), count: 3), count: 3)
         // Clocks differ by far more than anything takes.
-        for region in 0..<3 { self.rigs[region].wall += self.random.below(100) * 1_000 }
+        for region in 0..<3 { self.rigs[region].wall += self.random.next(below: 100) * 1_000 }
     }
 
     mutating func write() throws {
-        let region = Int(self.random.below(3))
-        self.rigs[region].wall += self.random.below(50)
-        let (name, sort) = ("k\(self.random.below(2))", Int(self.random.below(2)))
+        let region = Int(self.random.next(below: 3))
+        self.rigs[region].wall += self.random.next(below: 50)
+        let (name, sort) = ("k\(self.random.next(below: 2))", Int(self.random.next(below: 2)))
         let key = Rig.key(name, sort)
         let before = self.latest(key, region)
-        let value = Int(self.random.below(1_000))
+        let value = Int(self.random.next(below: 1_000))
         let isDelete = self.random.chance(1, outOf: 3)
         let request = isDelete ? Rig.delete(name, sort) : Rig.put(name, sort, value)
         switch try self.rigs[region].evaluate(request) {
@@ -63,7 +63,7 @@ private struct Sea {
     func latest(_ key: ItemKey, _ region: Int) -> HybridTimestamp? { self.held[region][key] }
 
     mutating func ship() throws {
-        let (from, to) = (Int(self.random.below(3)), Int(self.random.below(3)))
+        let (from, to) = (Int(self.random.next(below: 3)), Int(self.random.next(below: 3)))
         guard from != to else { return }
         // Ships from any point that was acknowledged, so batches overlap.
         let bytesMax = self.random.chance(1, outOf: 2) ? Int.max : 300
@@ -72,19 +72,19 @@ private struct Sea {
             bytesMax: bytesMax
         )
         guard
-            let batch = collector.batch(
+            let batch = collector.makeBatch(
                 source: RegionID(UInt8(from)),
                 epoch: self.rigs[from].partition.id
             )
         else { return }
-        for _ in 0..<self.random.below(3) { self.flying.append((to, collector.cursor, batch)) }
+        for _ in 0..<self.random.next(below: 3) { self.flying.append((to, collector.cursor, batch)) }
         // Read ahead as if it had been acknowledged: the next batch may leave a gap.
         if self.random.chance(1, outOf: 3) { self.cursors[from][to] = collector.cursor }
     }
 
     mutating func land() throws {
         guard !self.flying.isEmpty else { return }
-        let place = Int(self.random.below(UInt64(self.flying.count)))
+        let place = Int(self.random.next(below: UInt64(self.flying.count)))
         let (to, cursor, batch) = self.flying.remove(at: place)
         try self.deliver(batch, to, cursor)
     }
@@ -107,8 +107,8 @@ private struct Sea {
     }
 
     mutating func turn() throws {
-        let region = Int(self.random.below(3))
-        try self.rigs[region].apply(max: Int(self.random.below(4)))
+        let region = Int(self.random.next(below: 3))
+        try self.rigs[region].apply(max: Int(self.random.next(below: 4)))
         if self.random.chance(1, outOf: 2) { try self.rigs[region].commitTurn() }
         if self.random.chance(1, outOf: 20) {
             // The whole log is committed, so nothing that was decided is lost.
@@ -124,7 +124,7 @@ private struct Sea {
             for to in 0..<3 where to != from {
                 let collector = try self.rigs[from].collect(after: ReplicationCursor())
                 let source = RegionID(UInt8(from))
-                if let batch = collector.batch(source: source, epoch: self.rigs[from].partition.id)
+                if let batch = collector.makeBatch(source: source, epoch: self.rigs[from].partition.id)
                 {
                     try self.deliver(batch, to, collector.cursor)
                 }
@@ -150,7 +150,7 @@ struct ConvergenceTests {
     func converges(seed: UInt64, mode: HybridClock.Mode) throws {
         var sea = Sea(seed: seed, mode: mode)
         for _ in 0..<250 {
-            switch sea.random.below(6) {
+            switch sea.random.next(below: 6) {
             case 0, 1: try sea.write()
             case 2: try sea.ship()
             case 3: try sea.land()
@@ -162,7 +162,7 @@ struct ConvergenceTests {
         for rig in sea.rigs {
             #expect(try rig.records() == first, "seed \(seed)")
             #expect(rig.partition.digest == sea.rigs[0].partition.digest, "seed \(seed)")
-            #expect(try rig.partition.violations(rig.store) == [], "seed \(seed)")
+            #expect(try rig.partition.verifyAgainstStore(rig.store) == [], "seed \(seed)")
         }
         for key in Set(sea.writes.values.map(\.key)) {
             let winner = try #require(
@@ -188,7 +188,7 @@ struct ConvergenceTests {
                 #expect(!sea.isSeen(record.winner, by: record.loser), "seed \(seed)")
                 #expect(record.key == sea.writes[record.loser]?.key.bytes)
                 let image = sea.writes[record.loser]?.image?.bytes
-                #expect(record.loserImage == ConflictRecord.retainedImage(image))
+                #expect(record.loserImage == ConflictRecord.sizeLimitedImage(image))
             }
         }
         #expect(inversions == sea.lostCount, "seed \(seed)")
@@ -210,14 +210,14 @@ struct ConvergenceTests {
         var random = SplitMix64(seed: seed)
         var sources = (0..<3).map { Rig(region: UInt8($0), id: UInt64(20 + $0)) }
         for region in 0..<3 {
-            sources[region].wall += random.below(1_000)
+            sources[region].wall += random.next(below: 1_000)
             for _ in 0..<6 {
-                let sort = Int(random.below(2))
+                let sort = Int(random.next(below: 2))
                 let isDelete = random.chance(1, outOf: 3)
                 try sources[region].run(
-                    isDelete ? Rig.delete("a", sort) : Rig.put("a", sort, Int(random.below(100)))
+                    isDelete ? Rig.delete("a", sort) : Rig.put("a", sort, Int(random.next(below: 100)))
                 )
-                sources[region].wall += random.below(500)
+                sources[region].wall += random.next(below: 500)
             }
         }
         let batches = try sources.compactMap { try $0.batch(after: ReplicationCursor()) }

@@ -18,7 +18,7 @@ struct CorruptionTests {
         _ = try target.receive(try #require(try source.batch(after: ReplicationCursor())))
         try target.run(Rig.put("a", 2, 3))
         let cursor = OutboundCursor(to: RegionID(1), since: .zero, ReplicationCursor())
-        target.append(target.partition.proposal(recording: cursor))
+        target.append(target.partition.makeCursorProposal(cursor))
         try target.settle()
         let (collection, _) = try target.partition.tombstonesToCollect(
             before: .max,
@@ -37,7 +37,7 @@ struct CorruptionTests {
             for end in payload.indices {
                 var rig = Rig(region: 0, id: 60)
                 #expect(throws: StoreError.self) {
-                    try rig.partition.apply(Array(payload[..<end]), at: 1, rig.store)
+                    try rig.partition.applyLogEntry(Array(payload[..<end]), at: 1, rig.store)
                 }
             }
         }
@@ -46,8 +46,8 @@ struct CorruptionTests {
                 var changed = payload
                 changed[place] ^= 0xFF
                 var rig = Rig(region: 0, id: 60)
-                _ = try? rig.partition.apply(changed, at: 1, rig.store)
-                _ = try? CommittedChange.all(in: changed)
+                _ = try? rig.partition.applyLogEntry(changed, at: 1, rig.store)
+                _ = try? CommittedChange.decodeAll(in: changed)
             }
         }
     }
@@ -55,7 +55,7 @@ struct CorruptionTests {
     @Test("a record survives; its cut header is corrupt")
     func records() throws {
         let vector = VersionVector(HybridTimestamp(time: 7, region: RegionID(1)))
-            .replaced(by: HybridTimestamp(time: 9, region: RegionID(2)))
+            .successor(at: HybridTimestamp(time: 9, region: RegionID(2)))
         let key = Rig.key("a", 1)
         let item = Rig.item("a", 1, 1)
         for version in [vector, VersionVector(vector.timestamp)] {
@@ -78,22 +78,22 @@ struct CorruptionTests {
         var rig = Rig()
         try rig.run(Rig.put("a", 1, 1))
         let key = Rig.key("a", 1)
-        let place = PartitionKeys.item(PartitionID(1), key)
+        let place = PartitionStoreKeys.itemRecordKey(PartitionID(1), key)
         let item = Rig.item("a", 1, 1)
         let version = VersionVector(HybridTimestamp(time: 7, region: RegionID(1)))
-            .replaced(by: HybridTimestamp(time: 9, region: RegionID(2)))
+            .successor(at: HybridTimestamp(time: 9, region: RegionID(2)))
         for image in [item.bytes, nil] {
             let size = image == nil ? 0 : item.size
             let record = ItemRecord(key: key, version: version, image: image, size: size)
             rig.store.put(.item, place, record.bytes)
             try rig.store.commit()
-            let page = try rig.partition.readPage(RangeRead(tokens: 0...Token.max), rig.store)
+            let page = try rig.partition.readPage(RangeRead(tokens: 0...HashToken.max), from: rig.store)
             #expect(page.items == (image == nil ? [] : [item]) && page.scannedBytes == size)
             for end in 0..<record.bytes.count - (image?.count ?? 0) {
                 rig.store.put(.item, place, Array(record.bytes[..<end]))
                 try rig.store.commit()
                 #expect(throws: StoreError.self) {
-                    try rig.partition.readPage(RangeRead(tokens: 0...Token.max), rig.store)
+                    try rig.partition.readPage(RangeRead(tokens: 0...HashToken.max), from: rig.store)
                 }
             }
         }
@@ -103,7 +103,7 @@ struct CorruptionTests {
     func meta() throws {
         var rig = Rig()
         try rig.run(Rig.put("a", 1, 1))
-        rig.store.put(.meta, PartitionKeys.prefix(PartitionID(1)) + [1], [1, 2])
+        rig.store.put(.meta, PartitionStoreKeys.prefix(PartitionID(1)) + [1], [1, 2])
         try rig.store.commit()
         #expect(throws: StoreError.self) { try rig.restart() }
     }

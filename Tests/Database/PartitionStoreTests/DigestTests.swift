@@ -6,17 +6,17 @@ import Testing
 
 @Suite("Digests")
 struct DigestTests {
-    static let ranges: [ClosedRange<Token>] = [
-        0...Token.max, 0...(Token.max / 4), (Token.max / 4 + 1)...(Token.max / 2),
-        (Token.max / 3 * 2 + 1)...Token.max, 7...70, 5...1_000_003,
+    static let ranges: [ClosedRange<HashToken>] = [
+        0...HashToken.max, 0...(HashToken.max / 4), (HashToken.max / 4 + 1)...(HashToken.max / 2),
+        (HashToken.max / 3 * 2 + 1)...HashToken.max, 7...70, 5...1_000_003,
     ]
 
     @Test("buckets cut the range without gap or overlap", arguments: ranges)
-    func buckets(range: ClosedRange<Token>) {
-        let digest = Digest(range: range)
-        var next: Token? = range.lowerBound
-        for bucket in 0..<Digest.bucketCount {
-            let tokens = digest.tokens(of: bucket)
+    func buckets(range: ClosedRange<HashToken>) {
+        let digest = BucketedItemDigest(range: range)
+        var next: HashToken? = range.lowerBound
+        for bucket in 0..<BucketedItemDigest.bucketCount {
+            let tokens = digest.tokenRange(ofBucket: bucket)
             #expect(tokens.lowerBound == next)
             #expect(digest.bucket(of: tokens.lowerBound) == bucket)
             #expect(digest.bucket(of: tokens.upperBound) == bucket)
@@ -32,11 +32,11 @@ struct DigestTests {
         for index in 0..<50 { _ = try rig.evaluate(Rig.delete("k\(index)", 1)) }
         try rig.settle()
         var total = 0
-        for bucket in 0..<Digest.bucketCount {
+        for bucket in 0..<BucketedItemDigest.bucketCount {
             var sum: UInt64 = 0
             var after: ItemKey?
             repeat {
-                let tokens = rig.partition.digest.tokens(of: bucket)
+                let tokens = rig.partition.digest.tokenRange(ofBucket: bucket)
                 let keys = KeyRange(first: tokens.lowerBound, last: tokens.upperBound)
                 let start = after.map { KeyBoundary(key: $0.bytes + [0]) } ?? keys.start
                 let (entries, next) = try rig.partition.digestEntries(
@@ -57,10 +57,10 @@ struct DigestTests {
     @Test("key, stamp and image all move the hash")
     func hash() {
         let timestamp = HybridTimestamp(time: 5, region: RegionID(1))
-        let base = ItemRecord.hash([1, 2], timestamp, [3])
-        #expect(base != ItemRecord.hash([1, 3], timestamp, [3]))
-        #expect(base != ItemRecord.hash([1, 2], timestamp, [4]))
-        #expect(base != ItemRecord.hash([1, 2], HybridTimestamp(time: 6, region: RegionID(1)), [3]))
-        #expect(base != ItemRecord.hash([1, 2], HybridTimestamp(time: 5, region: RegionID(2)), [3]))
+        let base = ItemRecord.digestHash(key: [1, 2], timestamp: timestamp, image: [3])
+        #expect(base != ItemRecord.digestHash(key: [1, 3], timestamp: timestamp, image: [3]))
+        #expect(base != ItemRecord.digestHash(key: [1, 2], timestamp: timestamp, image: [4]))
+        #expect(base != ItemRecord.digestHash(key: [1, 2], timestamp: HybridTimestamp(time: 6, region: RegionID(1)), image: [3]))
+        #expect(base != ItemRecord.digestHash(key: [1, 2], timestamp: HybridTimestamp(time: 5, region: RegionID(2)), image: [3]))
     }
 }

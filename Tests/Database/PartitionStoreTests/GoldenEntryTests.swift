@@ -28,11 +28,11 @@ import Testing
             try rig.settle()
         }
         try write(1)
-        rig.append(rig.partition.proposal(starting: TableID(7), Self.index, isAdded: true))
+        rig.append(rig.partition.makeStartIndexProposal(TableID(7), definition: Self.index, isAdded: true))
         try write(2)
-        rig.append(rig.partition.proposal(movingIndex: TableID(7), to: 5))
+        rig.append(rig.partition.makeIndexCursorProposal(for: TableID(7), upTo: 5))
         let stream = Partition.DesiredStream(StreamID(WallTime(nanoseconds: 9)), [.old, .new])
-        let begun = rig.partition.streamProposal(
+        let begun = rig.partition.makeShardProposal(
             stream,
             catalog: 1,
             seals: false,
@@ -43,21 +43,21 @@ import Testing
         rig.append(try #require(begun))
         try rig.settle()
         try write(3)
-        rig.append(rig.partition.proposal(droppingIndex: TableID(7)))
-        rig.append(rig.partition.proposal(removingReader: 4 as UInt64))
+        rig.append(rig.partition.makeDropIndexProposal(TableID(7)))
+        rig.append(rig.partition.makeRemoveReaderProposal(4 as UInt64))
         let place = OutboundCursor(to: RegionID(1), since: .zero, ReplicationCursor())
-        rig.append(rig.partition.proposal(recording: place))
+        rig.append(rig.partition.makeCursorProposal(place))
         rig.wall = 4 << 32
         for (number, isWhole) in [(1, true), (2, false)] {
             let tag = TransactionTag(TransactionID(time: 5, number: UInt64(number)), writes: 2)
-            let share = TransactionShare(
+            let share = PartitionSubtransaction(
                 tag,
                 home: PartitionID(60),
                 token: nil,
                 isSinglePartition: isWhole,
                 actions: [Rig.put("t", number, 1), Rig.put("u", number, 1)]
             )
-            let decided = try rig.partition.evaluate(share, &rig.clocks, rig.store)
+            let decided = try rig.partition.evaluatePrepare(share, clocks: &rig.clocks, store: rig.store)
             if case .proposals(let proposals, _) = decided {
                 for proposal in proposals { rig.append(proposal) }
             }
@@ -69,7 +69,7 @@ import Testing
     /// Space, key and value of all that is stored.
     private func records(_ rig: Rig) throws -> [[UInt8]] {
         var records: [[UInt8]] = []
-        for space in StoreSpace.allCases {
+        for space in StoreKeyspace.allCases {
             try rig.store.scan(space, from: [], to: [0xFF], reverse: false) { key, value in
                 records.append([space.rawValue] + key + value)
                 return true
@@ -80,12 +80,12 @@ import Testing
 
     @Test("the same writes make the same entries and records") func written() throws {
         let rig = try self.rig()
-        let format = Formats.own.written
+        let format = FormatVersions.own.written
         #expect(Set(rig.log.compactMap(\.first)).count >= 12)
         try #require(try GoldenBytes("entries").differences(rig.log, from: format) == [])
         #expect(try GoldenBytes("records").differences(self.records(rig), from: format) == [])
         // The log of every format makes the same items.
-        for format in Formats.own.oldest...Formats.own.written {
+        for format in FormatVersions.own.oldest...FormatVersions.own.written {
             var follower = Rig(region: 0, id: 60, mode: .wall)
             follower.log = try GoldenBytes("entries").lines(of: format)
             try follower.restart()
@@ -97,19 +97,19 @@ import Testing
     @Test("so do those of a partition that is archived, and its blocks") func archived() throws {
         var rig = Rig(region: 0, id: 60, mode: .wall)
         rig.wall = 1 << 32
-        rig.append(try #require(rig.partition.proposal(archive: 7, catalog: 3, rig.clocks)))
-        let write = try rig.partition.evaluate(Rig.put("a", 1, 1), &rig.clocks, rig.store)
+        rig.append(try #require(rig.partition.makeArchiveProposal(switchingTo: 7, catalog: 3, clocks: rig.clocks)))
+        let write = try rig.partition.evaluateWrite(Rig.put("a", 1, 1), clocks: &rig.clocks, store: rig.store)
         guard case .proposal(let proposal, _) = write else {
             Issue.record("the write made no entry")
             return
         }
-        let dated = rig.partition.payload(of: proposal, rig.clocks)
-        let raised = rig.partition.proposal(.reached(WallTime(nanoseconds: 2 << 32), cursor: 1))
+        let dated = rig.partition.makeLogPayload(for: proposal, clocks: rig.clocks)
+        let raised = rig.partition.makeArchiveProposal(.reached(WallTime(nanoseconds: 2 << 32), cursor: 1))
         var partition = Rig(region: 0, id: 60, mode: .wall).partition
         let entries = rig.log + [dated, raised.payload]
         var block = ArchiveBlock(of: partition, after: 0, watermark: WallTime(nanoseconds: 0))
         for (index, entry) in zip((1 as UInt64)..., entries) {
-            try partition.apply(entry, at: index, rig.store)
+            try partition.applyLogEntry(entry, at: index, rig.store)
             try block.append(entry, at: index)
         }
         partition.persistMeta(into: rig.store)
@@ -117,7 +117,7 @@ import Testing
         var copied = ByteWriter()
         try #require(try CheckpointedPartition(partition.id, in: rig.store)).encode(into: &copied)
         let samples = entries + [block.encoded, copied.bytes]
-        #expect(try GoldenBytes("archive").differences(samples, from: Formats.backups) == [])
+        #expect(try GoldenBytes("archive").differences(samples, from: FormatVersions.backups) == [])
     }
 
     @Test("and those of a partition that shares its log with other regions") func shared() throws {
@@ -128,23 +128,23 @@ import Testing
             .appended(from: 1, entries, latest: 1 << 50),
             .advanced(applied: 2, base: .init(index: 1, term: 2)), .ended(at: 3),
         ]
-        for command in commands { rig.append(rig.partition.proposal(command)) }
+        for command in commands { rig.append(rig.partition.makeSharedLogProposal(command)) }
         try rig.settle()
-        let closed = rig.partition.proposal(SharedLogCommand.closed(catalog: 4))
+        let closed = rig.partition.makeSharedLogProposal(SharedLogCommand.closed(catalog: 4))
         let samples = try rig.log + [closed.payload] + self.records(rig)
         let golden = GoldenBytes("shared-log")
-        #expect(try golden.differences(samples, from: Formats.strongTables) == [])
+        #expect(try golden.differences(samples, from: FormatVersions.strongTables) == [])
         let named = SharedLogCommand.survivorChosen(survivor: RegionID(2), at: 3)
-        rig.append(rig.partition.proposal(named))
+        rig.append(rig.partition.makeSharedLogProposal(named))
         try rig.settle()
         let later = try rig.log + self.records(rig)
-        #expect(try GoldenBytes("survivor").differences(later, from: Formats.survivors) == [])
+        #expect(try GoldenBytes("survivor").differences(later, from: FormatVersions.survivors) == [])
     }
 
     @Test("what is of a later format is called so, and not corrupt") func later() throws {
         var rig = Rig()
         #expect(throws: StoreError.newerFormat("a log entry of kind 200")) {
-            try rig.partition.apply([200, 1, 2], at: 1, rig.store)
+            try rig.partition.applyLogEntry([200, 1, 2], at: 1, rig.store)
         }
         #expect(throws: StoreError.newerFormat("an item record with the flags 128")) {
             try ItemRecord([128] + [UInt8](repeating: 0, count: 30))

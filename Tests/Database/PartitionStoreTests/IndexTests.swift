@@ -35,7 +35,7 @@ private struct IndexRig {
     var table: Partition
     let store = MemoryStore()
     var log: [[UInt8]] = []
-    var clocks = Clocks(HybridClock(mode: .hybrid, region: RegionID(0)))
+    var clocks = NodeClocks(HybridClock(mode: .hybrid, region: RegionID(0)))
     var wall: UInt64 = 1_000
 
     var index: Partition
@@ -106,7 +106,7 @@ private struct IndexRig {
         self.clocks.wall = WallTime(nanoseconds: self.wall)
         self.clocks.now = Instant(nanoseconds: self.wall)
         let write = WriteRequest(put: item, at: key)
-        let decided = try self.table.evaluate(write, &self.clocks, self.store)
+        let decided = try self.table.evaluateWrite(write, clocks: &self.clocks, store: self.store)
         if case .proposal(let proposal, _) = decided { self.append(proposal) }
     }
 
@@ -117,65 +117,65 @@ private struct IndexRig {
     mutating func settle() throws {
         while self.table.appliedIndex < UInt64(self.log.count) {
             let next = self.table.appliedIndex + 1
-            try self.table.apply(self.log[Int(next) - 1], at: next, self.store)
+            try self.table.applyLogEntry(self.log[Int(next) - 1], at: next, self.store)
         }
         self.table.persistMeta(into: self.store)
         try self.store.commit()
-        self.table.turnCommitted()
+        self.table.storeDidCommit()
     }
 
     /// Takes a batch in, as the leader of the index's partition does.
     @discardableResult
-    mutating func deliver(_ batch: IndexBatch) throws -> BatchEvaluation {
-        let decided = try self.index.evaluate(batch, self.indexStore)
+    mutating func deliver(_ batch: IndexUpdateBatch) throws -> IncomingBatchDecision {
+        let decided = try self.index.evaluateIndexBatch(batch, store: self.indexStore)
         if case .proposal(let proposal) = decided {
             self.indexLog.append(proposal.payload)
             let at = UInt64(self.indexLog.count)
             self.index.didPropose(proposal, at: at)
-            try self.index.apply(proposal.payload, at: at, self.indexStore)
+            try self.index.applyLogEntry(proposal.payload, at: at, self.indexStore)
             self.index.persistMeta(into: self.indexStore)
             try self.indexStore.commit()
-            self.index.turnCommitted()
+            self.index.storeDidCommit()
         }
         return decided
     }
 
     /// What the log holds behind an entry, through another one.
-    func batch(after start: UInt64, through end: UInt64) throws -> IndexBatch {
-        var collector = IndexCollector(
+    func batch(after start: UInt64, through end: UInt64) throws -> IndexUpdateBatch {
+        var collector = IndexChangeCollector(
             Self.global,
             Self.schema,
             after: start,
             bytesMax: .max
         )
-        for at in start..<end { try collector.collect(self.log[Int(at)], at: at + 1) }
-        return IndexBatch(
+        for at in start..<end { try collector.collectLogEntry(self.log[Int(at)], at: at + 1) }
+        return IndexUpdateBatch(
             source: self.table.id,
-            extent: .changes(upTo: collector.read),
+            extent: .changes(upTo: collector.lastReadIndex),
             changes: collector.changes
         )
     }
 
     func expectIndexInStep(_ seed: UInt64) throws {
-        let expected = try self.table.expectedEntries(of: Self.global, self.store)
+        let expected = try self.table.expectedIndexDigest(of: Self.global, in: self.store)
         #expect(self.index.itemCount == expected.count, "SEED=\(seed)")
         #expect(self.index.digest.total == expected.sum, "SEED=\(seed)")
-        #expect(try self.index.violations(self.indexStore) == [], "SEED=\(seed)")
+        #expect(try self.index.verifyAgainstStore(self.indexStore) == [], "SEED=\(seed)")
     }
 
     mutating func randomWrite(_ random: inout SplitMix64) throws {
-        let pk = "p\(random.below(3))"
-        let sk = Int(random.below(4))
-        if random.below(4) == 0 { return try self.write(Self.key(pk, sk), nil) }
+        let pk = "p\(random.next(below: 3))"
+        let sk = Int(random.next(below: 4))
+        if random.next(below: 4) == 0 { return try self.write(Self.key(pk, sk), nil) }
         let groups = ["a", "b\0", "b\0\0c", "b"]
-        let group = random.below(5) == 0 ? nil : groups[Int(random.below(4))]
+        let group = random.next(below: 5) == 0 ? nil : groups[Int(random.next(below: 4))]
         try self.put(
             Self.item(
                 pk,
                 sk,
                 g: group.map { .string(Array($0.utf8)) },
-                n: random.below(5) == 0 ? nil : Int(random.below(7)) - 3,
-                v: "\(random.below(1_000))"
+                n: random.next(below: 5) == 0 ? nil : Int(random.next(below: 7)) - 3,
+                v: "\(random.next(below: 1_000))"
             )
         )
     }
@@ -188,11 +188,11 @@ private struct IndexRig {
         var rig = IndexRig(isGlobal: seed % 2 == 1)
         for _ in 0..<120 {
             try rig.randomWrite(&random)
-            if random.below(4) == 0 { try rig.settle() }
+            if random.next(below: 4) == 0 { try rig.settle() }
         }
         try rig.settle()
-        #expect(try rig.table.violations(rig.store) == [], "SEED=\(seed)")
-        let restored = try Partition.restored(
+        #expect(try rig.table.verifyAgainstStore(rig.store) == [], "SEED=\(seed)")
+        let restored = try Partition.load(
             id: rig.table.id,
             descriptor: rig.table.descriptor,
             range: rig.table.range,
@@ -200,7 +200,7 @@ private struct IndexRig {
             from: rig.store
         )
         #expect(restored.localCounts == rig.table.localCounts)
-        #expect(try restored.violations(rig.store) == [], "SEED=\(seed)")
+        #expect(try restored.verifyAgainstStore(rig.store) == [], "SEED=\(seed)")
     }
 
     @Test("a global index follows the log, whatever is repeated or comes late", arguments: 0..<30)
@@ -208,17 +208,17 @@ private struct IndexRig {
         var random = SplitMix64(seed: seed)
         var rig = IndexRig()
         for _ in 0..<10 { try rig.randomWrite(&random) }
-        rig.append(rig.table.proposal(starting: IndexRig.globalID, IndexRig.global, isAdded: true))
+        rig.append(rig.table.makeStartIndexProposal(IndexRig.globalID, definition: IndexRig.global, isAdded: true))
         try rig.settle()
         let start = rig.table.indexes[0].start
         #expect(start > 0)
         // Writes go on while the backfill reads; parts of it come twice, and late.
-        var parts: [IndexBatch] = []
+        var parts: [IndexUpdateBatch] = []
         var after: ItemKey?
         repeat {
-            for _ in 0..<random.below(4) { try rig.randomWrite(&random) }
+            for _ in 0..<random.next(below: 4) { try rig.randomWrite(&random) }
             try rig.settle()
-            let part = try rig.table.indexBackfill(
+            let part = try rig.table.readIndexBackfillChunk(
                 IndexRig.global,
                 after: after,
                 bytesMax: .max,
@@ -226,33 +226,33 @@ private struct IndexRig {
                 rig.store
             )
             parts.append(
-                IndexBatch(source: rig.table.id, extent: .backfill, changes: part.changes)
+                IndexUpdateBatch(source: rig.table.id, extent: .backfill, changes: part.changes)
             )
             try rig.deliver(parts[parts.count - 1])
-            if random.below(2) == 0 {
-                try rig.deliver(parts[Int(random.below(UInt64(parts.count)))])
+            if random.next(below: 2) == 0 {
+                try rig.deliver(parts[Int(random.next(below: UInt64(parts.count)))])
             }
             after = part.next
         } while after != nil
         try rig.deliver(
-            IndexBatch(source: rig.table.id, extent: .changes(upTo: start), changes: [])
+            IndexUpdateBatch(source: rig.table.id, extent: .changes(upTo: start), changes: [])
         )
         var read = start
-        var sent: [IndexBatch] = []
+        var sent: [IndexUpdateBatch] = []
         for _ in 0..<20 {
-            for _ in 0..<random.below(6) { try rig.randomWrite(&random) }
+            for _ in 0..<random.next(below: 6) { try rig.randomWrite(&random) }
             try rig.settle()
             // A new leader begins again at what is on record.
-            if random.below(4) == 0 { read = start + random.below(read - start + 1) }
-            let end = read + random.below(rig.table.appliedIndex - read + 1)
+            if random.next(below: 4) == 0 { read = start + random.next(below: read - start + 1) }
+            let end = read + random.next(below: rig.table.appliedIndex - read + 1)
             if end > read {
                 let batch = try rig.batch(after: read, through: end)
                 sent.append(batch)
                 try rig.deliver(batch)
                 read = end
             }
-            if !sent.isEmpty { try rig.deliver(sent[Int(random.below(UInt64(sent.count)))]) }
-            try rig.deliver(parts[Int(random.below(UInt64(parts.count)))])
+            if !sent.isEmpty { try rig.deliver(sent[Int(random.next(below: UInt64(sent.count)))]) }
+            try rig.deliver(parts[Int(random.next(below: UInt64(parts.count)))])
         }
         if rig.table.appliedIndex > read {
             try rig.deliver(try rig.batch(after: read, through: rig.table.appliedIndex))
@@ -264,7 +264,7 @@ private struct IndexRig {
     func formerKeysSurviveLeaders() throws {
         var rig = IndexRig()
         try rig.put(IndexRig.item("p", 1, g: .string([0x61]), n: 1))
-        rig.append(rig.table.proposal(starting: IndexRig.globalID, IndexRig.global, isAdded: true))
+        rig.append(rig.table.makeStartIndexProposal(IndexRig.globalID, definition: IndexRig.global, isAdded: true))
         try rig.settle()
         rig.table.resignedLeadership()
         rig.table.becameLeader()
@@ -279,28 +279,28 @@ private struct IndexRig {
         var rig = IndexRig()
         for sk in 0..<10 { try rig.put(IndexRig.item("p", sk, n: sk % 3, v: "x")) }
         try rig.settle()
-        let all = IndexRange(
+        let all = IndexKeyCondition(
             partition: [.string(Array("p".utf8))],
             equal: [],
             last: .all
         )
         var read = RangeRead(
-            bounds: try IndexRig.locals[1].localBounds(2, all, IndexRig.schema)
+            bounds: try IndexRig.locals[1].localIndexKeyBounds(number: 2, condition: all, tableSchema: IndexRig.schema)
         )
         read.space = .index
         read.itemsMax = 4
         var found: [Int] = []
         while true {
-            let page = try rig.table.readPage(read, rig.store)
+            let page = try rig.table.readPage(read, from: rig.store)
             for item in page.items {
                 guard case .number(let sk)? = item[Array("sk".utf8)]?.unpacked() else { continue }
                 found.append(sk.int ?? -1)
             }
             guard let last = page.last else { break }
-            let keys = IndexRig.locals[1].keyItem(ofLocal: last.bytes, IndexRig.schema)
+            let keys = IndexRig.locals[1].decodeLocalEntryKey(last.bytes, tableSchema: IndexRig.schema)
             #expect(keys.count == 3)
             #expect(
-                IndexRig.locals[1].localKey(
+                IndexRig.locals[1].localEntryKey(
                     2,
                     of: keys,
                     at: try ItemKey(IndexRig.schema, from: keys)
@@ -324,11 +324,11 @@ private struct IndexRig {
         for group in ["", "\0", "a\0\0b", "\u{FF}"] {
             let item = IndexRig.item("p\0q", -3, g: .string(Array(group.utf8)), n: 12, v: "x\0")
             let key = try ItemKey(IndexRig.schema, from: item)
-            guard let entry = definition.globalKey(of: item, at: key) else {
+            guard let entry = definition.globalEntryKey(of: item, at: key) else {
                 #expect(group.isEmpty)
                 continue
             }
-            #expect(definition.keyItem(ofGlobal: entry, IndexRig.schema) == item)
+            #expect(definition.decodeGlobalEntryKey(entry, tableSchema: IndexRig.schema) == item)
         }
     }
 
@@ -347,7 +347,7 @@ private struct IndexRig {
         try rig.write(IndexRig.key("p", 1), nil)
         try rig.put(IndexRig.item("p", 2, n: 1, v: String(repeating: "x", count: 50)))
         try rig.settle()
-        #expect(try rig.table.violations(rig.store) == [])
+        #expect(try rig.table.verifyAgainstStore(rig.store) == [])
     }
 
     @Test("only numbers that lie in the past, and not too far, expire") func expiry() throws {
@@ -365,11 +365,11 @@ private struct IndexRig {
         try rig.put(IndexRig.item("p", 0, n: now + 100))
         var proposals = 0
         for key in found.keys {
-            let deletion = try rig.table.evaluate(
-                expired: key,
-                expiry,
-                &rig.clocks,
-                rig.store
+            let deletion = try rig.table.evaluateTTLDelete(
+                of: key,
+                rule: expiry,
+                clocks: &rig.clocks,
+                store: rig.store
             )
             if let deletion {
                 proposals += 1

@@ -19,7 +19,7 @@ struct InvariantTests {
         rig.partition.resignedLeadership()
         try rig.settle()
         #expect(rig.partition.checkInvariants().isEmpty)
-        #expect(try rig.partition.violations(rig.store).isEmpty)
+        #expect(try rig.partition.verifyAgainstStore(rig.store).isEmpty)
     }
 
     /// Entries that a leader decided for other contents than these, as after a log that was cut.
@@ -33,18 +33,18 @@ struct InvariantTests {
         _ = try decider.receive(batch)
         var rig = ApplyRecordTests.recording(0)
         try rig.run(ApplyRecordTests.put("new"))
-        try rig.partition.apply(decider.log[0], at: 2, rig.store)
+        try rig.partition.applyLogEntry(decider.log[0], at: 2, rig.store)
         #expect(!rig.partition.checkInvariants().isEmpty)
         try rig.commitTurn()
-        #expect(!(try rig.partition.violations(rig.store)).isEmpty)
+        #expect(!(try rig.partition.verifyAgainstStore(rig.store)).isEmpty)
     }
 
     @Test("a cursor on record for what is not applied is reported") func cursors() throws {
         var rig = Rig()
         let cursor = ReplicationCursor(index: 7, totals: ChangeTotals(changes: 3, bytes: 3))
         rig.append(
-            rig.partition.proposal(
-                recording: OutboundCursor(to: RegionID(1), since: .zero, cursor)
+            rig.partition.makeCursorProposal(
+                OutboundCursor(to: RegionID(1), since: .zero, cursor)
             )
         )
         try rig.settle()

@@ -5,7 +5,7 @@ import Testing
 @Suite("Memory store")
 struct MemoryStoreTests {
     private static func key(_ random: inout SplitMix64) -> [UInt8] {
-        (0..<(1 + random.below(3))).map { _ in UInt8(random.below(30)) }
+        (0..<(1 + random.next(below: 3))).map { _ in UInt8(random.next(below: 30)) }
     }
 
     private func collect(
@@ -58,7 +58,7 @@ struct MemoryStoreTests {
         var pending = model
         var view: (id: SnapshotID, model: [[UInt8]: [UInt8]])?
         for step in 0..<3_000 {
-            switch random.below(20) {
+            switch random.next(below: 20) {
             case 0:
                 try store.commit()
                 model = pending
@@ -103,14 +103,14 @@ struct MemoryStoreTests {
                 )
             default:
                 let key = Self.key(&random)
-                let value = [UInt8(random.below(200))]
+                let value = [UInt8(random.next(below: 200))]
                 store.put(.item, key, value)
                 pending[key] = value
                 #expect(try store.get(.item, key) == model[key])
             }
         }
         try store.commit()
-        #expect(store.count(.item) == pending.count)
+        #expect(store.keyCount(in: .item) == pending.count)
         #expect(try self.collect(store, from: [], to: nil, reverse: false, max: 3).count == 3)
     }
 
@@ -124,10 +124,10 @@ struct MemoryStoreTests {
             store.put(.item, [2], [2])
             try store.commit(turn: 8)
             store.put(.item, [3], [3])
-            #expect(store.flushedTurn() == (loses ? 7 : 8))
-            store.crash()
-            #expect(store.count(.item) == (loses ? 1 : 2))
-            #expect(store.flushedTurn() == (loses ? 7 : 8))
+            #expect(store.lastFlushedCommit() == (loses ? 7 : 8))
+            store.simulateCrash()
+            #expect(store.keyCount(in: .item) == (loses ? 1 : 2))
+            #expect(store.lastFlushedCommit() == (loses ? 7 : 8))
         }
     }
 }

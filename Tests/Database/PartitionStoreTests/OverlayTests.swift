@@ -71,7 +71,7 @@ struct OverlayTests {
         #expect(try follower.evaluate(Rig.delete("a", 1)).outcome?.old == Rig.item("a", 1, 1))
         try follower.settle()
         #expect(follower.partition.itemCount == 0)
-        #expect(try follower.partition.violations(follower.store) == [])
+        #expect(try follower.partition.verifyAgainstStore(follower.store) == [])
     }
 
     @Test("a failed store commit keeps everything for the next")
@@ -85,7 +85,7 @@ struct OverlayTests {
         rig.store.commitFailure = nil
         try rig.settle()
         #expect(try rig.partition.get(Rig.key("a", 1), rig.store) == Rig.item("a", 1, 2))
-        #expect(try rig.partition.violations(rig.store) == [])
+        #expect(try rig.partition.verifyAgainstStore(rig.store) == [])
     }
 
     @Test("what the store shows moves with its commits, not with what is applied")

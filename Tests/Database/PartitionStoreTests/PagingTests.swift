@@ -20,15 +20,15 @@ struct PagingTests {
         )
     }
 
-    func sorts(_ page: Page) -> [Int] { page.items.compactMap { $0[[0x73]]?.number?.int } }
+    func sorts(_ page: RangeReadPage) -> [Int] { page.items.compactMap { $0[[0x73]]?.number?.int } }
 
     @Test("a query returns one partition key's items in the order of the sort key, either way")
     func order() throws {
         let rig = try Self.filled()
         var read = try Self.query(.between(.number(DecimalNumber(2)), .number(DecimalNumber(6))))
-        #expect(self.sorts(try rig.partition.readPage(read, rig.store)) == [2, 3, 4, 5, 6])
+        #expect(self.sorts(try rig.partition.readPage(read, from: rig.store)) == [2, 3, 4, 5, 6])
         read.reverse = true
-        #expect(self.sorts(try rig.partition.readPage(read, rig.store)) == [6, 5, 4, 3, 2])
+        #expect(self.sorts(try rig.partition.readPage(read, from: rig.store)) == [6, 5, 4, 3, 2])
     }
 
     @Test("pages of any limit, either way, join to the whole", arguments: 1...11)
@@ -40,7 +40,7 @@ struct PagingTests {
             read.itemsMax = limit
             var found: [Int] = []
             while true {
-                let page = try rig.partition.readPage(read, rig.store)
+                let page = try rig.partition.readPage(read, from: rig.store)
                 found += self.sorts(page)
                 #expect(page.items.count <= limit && (page.last == nil) == (page.end == .exhausted))
                 guard let last = page.last else { break }
@@ -56,9 +56,9 @@ struct PagingTests {
         let size = Rig.item("a", 1, 1).size
         var read = try Self.query(.greaterOrEqual(.number(DecimalNumber(1))))
         read.bytesMax = 3 * size
-        #expect(self.sorts(try rig.partition.readPage(read, rig.store)) == [1, 2, 3])
+        #expect(self.sorts(try rig.partition.readPage(read, from: rig.store)) == [1, 2, 3])
         read.bytesMax = 3 * size + 1
-        let page = try rig.partition.readPage(read, rig.store)
+        let page = try rig.partition.readPage(read, from: rig.store)
         #expect(self.sorts(page) == [1, 2, 3, 4] && page.end == .limit)
         #expect(page.scannedBytes == 4 * size && page.last == Rig.key("a", 4))
     }
@@ -69,10 +69,10 @@ struct PagingTests {
         var read = try Self.query()
         read.filter = try Rig.condition("v > :v", 3)
         read.itemsMax = 6
-        var page = try rig.partition.readPage(read, rig.store)
+        var page = try rig.partition.readPage(read, from: rig.store)
         #expect(self.sorts(page) == [4, 5] && page.scannedCount == 6 && page.end == .limit)
         read.countsOnly = true
-        page = try rig.partition.readPage(read, rig.store)
+        page = try rig.partition.readPage(read, from: rig.store)
         #expect(page.items.isEmpty && page.count == 2)
     }
 
@@ -86,7 +86,7 @@ struct PagingTests {
         var calls = 0
         var found: [Int] = []
         while true {
-            let page = try rig.partition.readPage(read, rig.store)
+            let page = try rig.partition.readPage(read, from: rig.store)
             calls += 1
             found += self.sorts(page)
             guard let last = page.last else { break }
@@ -99,14 +99,14 @@ struct PagingTests {
     @Test("segments of tokens together hold each item once")
     func segments() throws {
         let rig = try Self.filled()
-        let quarter = Token.max / 4 + 1
+        let quarter = HashToken.max / 4 + 1
         var found: [Item] = []
         for segment in 0..<4 as Range<UInt64> {
             let first = segment * quarter
             let read = RangeRead(tokens: first...(first + (quarter - 1)))
-            found += try rig.partition.readPage(read, rig.store).items
+            found += try rig.partition.readPage(read, from: rig.store).items
         }
-        let whole = try rig.partition.readPage(RangeRead(tokens: 0...Token.max), rig.store)
+        let whole = try rig.partition.readPage(RangeRead(tokens: 0...HashToken.max), from: rig.store)
         #expect(found == whole.items && found.count == 13)
     }
 
@@ -115,8 +115,8 @@ struct PagingTests {
         let rig = try Self.filled()
         var read = try Self.query(.greaterOrEqual(.number(DecimalNumber(5))))
         read.after = Rig.key("a", 2)
-        #expect(self.sorts(try rig.partition.readPage(read, rig.store)) == [5, 6, 7, 8, 9])
+        #expect(self.sorts(try rig.partition.readPage(read, from: rig.store)) == [5, 6, 7, 8, 9])
         read.reverse = true
-        #expect(try rig.partition.readPage(read, rig.store).items.isEmpty)
+        #expect(try rig.partition.readPage(read, from: rig.store).items.isEmpty)
     }
 }

@@ -15,11 +15,11 @@ struct PartitionTests {
     private static func request(
         _ random: inout SplitMix64
     ) throws -> (request: WriteRequest, key: ItemKey, expected: (Item?) -> (Bool, Item?)) {
-        let name = "k\(random.below(3))"
-        let sort = Int(random.below(4)) - 1
-        let value = Int(random.below(5))
+        let name = "k\(random.next(below: 3))"
+        let sort = Int(random.next(below: 4)) - 1
+        let value = Int(random.next(below: 5))
         let key = Rig.key(name, sort)
-        switch random.below(6) {
+        switch random.next(below: 6) {
         case 0, 1:
             return (Rig.put(name, sort, value), key, { _ in (true, Rig.item(name, sort, value)) })
         case 2: return (Rig.delete(name, sort), key, { _ in (true, nil) })
@@ -60,24 +60,24 @@ struct PartitionTests {
         var rig = Rig(isGlobal: random.chance(1, outOf: 2))
         var models = [Model()]
         for step in 0..<200 {
-            switch random.below(10) {
-            case 0: try rig.apply(max: Int(random.below(3)))
+            switch random.next(below: 10) {
+            case 0: try rig.apply(max: Int(random.next(below: 3)))
             case 1:
-                try rig.apply(max: Int(random.below(3)))
+                try rig.apply(max: Int(random.next(below: 3)))
                 try rig.commitTurn()
             case 2 where random.chance(1, outOf: 4): try rig.restart()
             case 3 where random.chance(1, outOf: 3):
                 // Leadership is lost with some entries, and won again.
                 let kept =
                     rig.partition.appliedIndex
-                    + random.below(UInt64(rig.log.count) - rig.partition.appliedIndex + 1)
+                    + random.next(below: UInt64(rig.log.count) - rig.partition.appliedIndex + 1)
                 rig.partition.resignedLeadership()
                 rig.log.removeSubrange(Int(kept)...)
                 models.removeSubrange((Int(kept) + 1)...)
                 try rig.apply()
                 rig.partition.becameLeader()
             default:
-                rig.wall += random.below(3)
+                rig.wall += random.next(below: 3)
                 let (request, key, expected) = try Self.request(&random)
                 var model = try #require(models.last)
                 let (holds, item) = expected(model.items[key])
@@ -105,16 +105,16 @@ struct PartitionTests {
     }
 
     private func compare(_ rig: Rig, _ items: [ItemKey: Item], _ seed: UInt64) throws {
-        #expect(try rig.partition.violations(rig.store) == [], "seed \(seed)")
+        #expect(try rig.partition.verifyAgainstStore(rig.store) == [], "seed \(seed)")
         #expect(Int(rig.partition.itemCount) == items.count)
         for (key, item) in items {
             #expect(try rig.partition.get(key, rig.store) == item, "seed \(seed)")
         }
-        let page = try rig.partition.readPage(RangeRead(tokens: 0...Token.max), rig.store)
+        let page = try rig.partition.readPage(RangeRead(tokens: 0...HashToken.max), from: rig.store)
         #expect(page.end == .exhausted && page.scannedCount == items.count)
         #expect(page.items == items.keys.sorted().compactMap { items[$0] })
         if !rig.partition.descriptor.isGlobal {
-            #expect(rig.partition.tombstoneCount == 0 && rig.store.count(.item) == items.count)
+            #expect(rig.partition.tombstoneCount == 0 && rig.store.keyCount(in: .item) == items.count)
         }
     }
 
@@ -164,7 +164,7 @@ struct PartitionTests {
         for _ in 0..<2 { try rig.restart() }
         try rig.run(Rig.delete("b", 1))
         #expect(rig.partition.keepsTombstones && rig.partition.tombstoneCount == 1)
-        #expect(try rig.partition.violations(rig.store) == [])
+        #expect(try rig.partition.verifyAgainstStore(rig.store) == [])
     }
 
     @Test("items above 400 KB are refused, put or updated to it")
@@ -207,7 +207,7 @@ struct PartitionTests {
         _ = try rig.evaluate(Rig.put("a", 1, 1))
         _ = try rig.evaluate(Rig.put("a", 2, 1))
         #expect(throws: StoreError.self) {
-            try rig.partition.apply(rig.log[1], at: 1, rig.store)
+            try rig.partition.applyLogEntry(rig.log[1], at: 1, rig.store)
         }
     }
 }

@@ -18,9 +18,9 @@ import Testing
     @Test("do not wait for their time to come again") func delay() throws {
         let rig = try Self.source()
         for (now, isHeld) in [(Self.before, true), (Self.after, false)] {
-            let pace = ChangeCollector.DelayPolicy(ReplicationDelay(delay: .seconds(1)), link: 1, now: now)
-            var collector = ChangeCollector(after: ReplicationCursor(), bytesMax: .max, pace: pace)
-            try collector.collect(rig.log[0], at: 1)
+            let pace = OutboundChangeCollector.DelayPolicy(ReplicationDelay(delay: .seconds(1)), link: 1, now: now)
+            var collector = OutboundChangeCollector(after: ReplicationCursor(), bytesMax: .max, pace: pace)
+            try collector.collectLogEntry(rig.log[0], at: 1)
             #expect(collector.isEmpty == isHeld)
         }
     }

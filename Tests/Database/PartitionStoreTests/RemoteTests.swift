@@ -40,7 +40,7 @@ struct RemoteTests {
         let cursor = ReplicationCursor(index: 3, totals: rig.partition.totals)
         let joined = HybridTimestamp(time: 7, region: RegionID(1))
         let record = OutboundCursor(to: RegionID(0), since: joined, cursor)
-        rig.append(rig.partition.proposal(recording: record))
+        rig.append(rig.partition.makeCursorProposal(record))
         try rig.settle()
         let first = try rig.collect(after: Self.start, bytesMax: 1)
         #expect(first.cursor.index == 1 && first.cursor.totals.changes == 1)
@@ -49,11 +49,11 @@ struct RemoteTests {
         #expect(
             try rig.batch(after: ReplicationCursor(index: 3, totals: rig.partition.totals)) == nil
         )
-        #expect(rig.partition.cursor(to: RegionID(0), since: joined) == cursor)
+        #expect(rig.partition.replicationCursor(to: RegionID(0), since: joined) == cursor)
         // Of a later membership of the region nothing is known.
-        #expect(rig.partition.cursor(to: RegionID(0), since: .zero) == nil)
+        #expect(rig.partition.replicationCursor(to: RegionID(0), since: .zero) == nil)
         try rig.restart()
-        #expect(rig.partition.cursor(to: RegionID(0), since: joined) == cursor)
+        #expect(rig.partition.replicationCursor(to: RegionID(0), since: joined) == cursor)
     }
 
     @Test("what came in is a duplicate, what is missing a gap, and only applied changes count")
@@ -191,7 +191,7 @@ struct RemoteTests {
         #expect(conflicts.map(\.winnerLead) == [7_000, nil])
         #expect(conflicts.map(\.loserLead) == [nil, -39], "the second stamp of one instant")
         #expect(conflicts.map(\.decidedAtWall.nanoseconds) == [exact + 300, exact + 300])
-        let images = [1, 2, 3].map { ConflictRecord.retainedImage(Rig.item("a", 1, $0).bytes) }
+        let images = [1, 2, 3].map { ConflictRecord.sizeLimitedImage(Rig.item("a", 1, $0).bytes) }
         #expect(conflicts.map(\.winnerImage) == [images[0], images[0]])
         #expect(conflicts.map(\.loserImage) == [images[1], images[2]])
     }
@@ -208,13 +208,13 @@ struct RemoteTests {
         #expect(lost.outcome?.isLost == true && lost.outcome?.new == Rig.item("a", 1, 2))
         #expect(try target.partition.get(Rig.key("a", 1), target.store) == Rig.item("a", 1, 1))
         #expect(target.partition.totals.changes == 0, "nothing to tell other regions")
-        #expect(target.partition.ledger.skewInversions == 1)
+        #expect(target.partition.conflictCounts.skewInversions == 1)
         #expect(try target.conflicts().map(\.relation) == [.skewInversion])
         var hybrid = Rig(region: 0, id: 61)
         _ = try hybrid.receive(try #require(try source.batch(after: Self.start)))
         try hybrid.settle()
         #expect(try hybrid.run(Rig.put("a", 1, 2)).outcome?.isLost == false)
-        #expect(hybrid.partition.ledger == ConflictCounts())
+        #expect(hybrid.partition.conflictCounts == ConflictCounts())
     }
 
     @Test("wall stamps: of a clock that is right again only what it stamped while ahead wins on")
@@ -248,7 +248,7 @@ struct RemoteTests {
     func backfill(seed: UInt64) throws {
         var random = SplitMix64(seed: seed)
         var source = Rig(region: 1, id: 50)
-        for _ in 0..<60 { try source.run(Rig.put("a", Int(random.below(40)), 1)) }
+        for _ in 0..<60 { try source.run(Rig.put("a", Int(random.next(below: 40)), 1)) }
         var target = Rig(region: 0, id: 60)
         let begin = ReplicationCursor(
             index: source.partition.appliedIndex,
@@ -256,14 +256,14 @@ struct RemoteTests {
         )
         var after: ItemKey?
         repeat {
-            let chunk = try source.partition.backfillChunk(
+            let chunk = try source.partition.readBackfillChunk(
                 after: after,
-                bytesMax: 1 + Int(random.below(500)),
-                besides: [],
-                source.store
+                bytesMax: 1 + Int(random.next(below: 500)),
+                excluding: [],
+                store: source.store
             )
             after = chunk.next
-            let extent: ChangeBatch.Extent =
+            let extent: ChangeBatch.SequenceCoverage =
                 after == nil ? .backfilled(upTo: begin.totals.changes) : .backfill
             let batch = ChangeBatch(
                 source: RegionID(1),
@@ -275,16 +275,16 @@ struct RemoteTests {
             if random.chance(1, outOf: 4) { _ = try target.receive(batch) }
             try source.run(
                 random.chance(1, outOf: 2)
-                    ? Rig.delete("a", Int(random.below(40)))
-                    : Rig.put("a", Int(random.below(40)), Int(random.below(100)))
+                    ? Rig.delete("a", Int(random.next(below: 40)))
+                    : Rig.put("a", Int(random.next(below: 40)), Int(random.next(below: 100)))
             )
             if random.chance(1, outOf: 2) { try target.settle() }
         } while after != nil
         _ = try target.receive(try #require(try source.batch(after: begin)))
         try target.settle()
         #expect(target.partition.digest == source.partition.digest, "seed \(seed)")
-        #expect(try target.partition.violations(target.store) == [])
-        #expect(target.partition.ledger == ConflictCounts())
+        #expect(try target.partition.verifyAgainstStore(target.store) == [])
+        #expect(target.partition.conflictCounts == ConflictCounts())
     }
 
     @Test("a backfill leaves out what others send themselves")
@@ -294,19 +294,19 @@ struct RemoteTests {
         try target.run(Rig.put("b", 1, 1))
         _ = try target.receive(try #require(try source.batch(after: Self.start)))
         try target.settle()
-        let own = try target.partition.backfillChunk(
+        let own = try target.partition.readBackfillChunk(
             after: nil,
             bytesMax: .max,
-            besides: [ReplicaMembership(RegionID(1), since: .zero)],
-            target.store
+            excluding: [ReplicaMembership(RegionID(1), since: .zero)],
+            store: target.store
         )
         #expect(own.changes.map(\.key) == [Rig.key("b", 1).bytes] && own.next == nil)
         // What a region wrote before it left and came back it does not know any more.
-        let all = try target.partition.backfillChunk(
+        let all = try target.partition.readBackfillChunk(
             after: nil,
             bytesMax: .max,
-            besides: [ReplicaMembership(RegionID(1), since: HybridTimestamp(time: .max, region: RegionID(0)))],
-            target.store
+            excluding: [ReplicaMembership(RegionID(1), since: HybridTimestamp(time: .max, region: RegionID(0)))],
+            store: target.store
         )
         #expect(all.changes.count > 1)
     }
@@ -338,7 +338,7 @@ struct RemoteTests {
         try rig.settle()
         // 7 was the last before the bound, 8 came after it.
         #expect(rig.partition.tombstoneCount == 2 && rig.partition.itemCount == 3)
-        #expect(try rig.partition.violations(rig.store) == [])
+        #expect(try rig.partition.verifyAgainstStore(rig.store) == [])
         #expect(try rig.partition.get(Rig.key("a", 3), rig.store) == Rig.item("a", 3, 7))
         #expect(try rig.partition.get(Rig.key("a", 0), rig.store) == Rig.item("a", 0, 5))
     }
@@ -359,15 +359,15 @@ struct RemoteTests {
         )
         // Kind 5: a local write that lost.
         var writer = ByteWriter()
-        writer.u8(5)
+        writer.writeU8(5)
         record.encode(into: &writer)
         var rig = Rig()
         let count = ConflictCounts.keptMax + 10
         for _ in 0..<count { rig.log.append(writer.bytes) }
         try rig.settle()
-        #expect(rig.partition.ledger.entries == count)
-        #expect(rig.store.count(.ledger) == Int(ConflictCounts.keptMax))
-        let newest = try rig.partition.conflicts(after: count - 3, max: 10, rig.store)
+        #expect(rig.partition.conflictCounts.entries == count)
+        #expect(rig.store.keyCount(in: .ledger) == Int(ConflictCounts.keptMax))
+        let newest = try rig.partition.readConflicts(after: count - 3, max: 10, from: rig.store)
         #expect(newest.map(\.number) == [count - 2, count - 1, count])
         #expect(newest.allSatisfy { $0.record == record })
     }
@@ -375,6 +375,6 @@ struct RemoteTests {
 
 extension Rig {
     fileprivate func clockTimestamp(of key: ItemKey) -> HybridTimestamp? {
-        (try? self.partition.storedRecord(key, self.store))?.timestamp
+        (try? self.partition.readStoredRecord(key, from: self.store))?.timestamp
     }
 }

@@ -14,14 +14,14 @@ import Testing
         for number in 0..<12 where range.contains(Rig.key("k\(number)", 1).bytes) {
             try rig.run(Rig.put("k\(number)", 1, number))
         }
-        rig.append(rig.partition.proposal(.began(PartitionID(8), catalog: 5)))
+        rig.append(rig.partition.makeTransferProposal(.began(PartitionID(8), catalog: 5)))
         try rig.settle()
         return rig
     }
 
-    private func copy(of rig: Rig) throws -> [TransferBatch] {
-        var parts: [TransferBatch] = []
-        var position: CopyPosition? = CopyPosition()
+    private func copy(of rig: Rig) throws -> [PartitionTransferBatch] {
+        var parts: [PartitionTransferBatch] = []
+        var position: PartitionCopyCursor? = PartitionCopyCursor()
         while let from = position {
             let part = try rig.partition.nextCopyChunk(from: from, bytesMax: .max, recordsMax: 5, rig.store)
             parts.append(part.transferBatch)
@@ -31,21 +31,21 @@ import Testing
     }
 
     /// Closes a parent; returns all that changed since it began.
-    private func close(_ rig: inout Rig) throws -> TransferBatch {
+    private func close(_ rig: inout Rig) throws -> PartitionTransferBatch {
         let start = try #require(rig.partition.transfer?.start)
-        rig.append(try #require(rig.partition.closingProposal(cursor: start, rig.clocks)))
+        rig.append(try #require(rig.partition.makeCloseProposal(cursor: start, clocks: rig.clocks)))
         try rig.settle()
-        var collector = TransferCollector(rig.partition.id, after: start, bytesMax: .max)
+        var collector = TransferChangeCollector(rig.partition.id, after: start, bytesMax: .max)
         for index in Int(start)..<rig.log.count {
-            try collector.collect(rig.log[index], at: UInt64(index + 1))
+            try collector.collectLogEntry(rig.log[index], at: UInt64(index + 1))
         }
-        return rig.partition.transferBatch(from: collector)
+        return rig.partition.makeTransferBatch(from: collector)
     }
 
-    private func give(_ bequests: [TransferBatch], to child: inout Rig) throws {
+    private func give(_ bequests: [PartitionTransferBatch], to child: inout Rig) throws {
         for transferBatch in bequests {
-            let share = transferBatch.restricted(to: child.partition.range)
-            if case .proposal(let proposal) = try child.partition.evaluate(share, child.store) {
+            let share = transferBatch.filtered(toRange: child.partition.range)
+            if case .proposal(let proposal) = try child.partition.evaluateTransferBatch(share, store: child.store) {
                 child.append(proposal)
             }
             try child.settle()
@@ -69,13 +69,13 @@ import Testing
             try self.give([rest] + copy, to: &child)
             try child.restart()
             #expect(child.partition.stage == .open)
-            #expect(child.partition.newest == parent.partition.newest)
-            #expect(try child.partition.violations(child.store) == [])
+            #expect(child.partition.newestTimestamp == parent.partition.newestTimestamp)
+            #expect(try child.partition.verifyAgainstStore(child.store) == [])
             records.merge(try child.records()) { one, _ in one }
             logs += child.log
         }
         #expect(try records == parent.records() && records.count == 11)
-        #expect(try GoldenBytes("succession").differences(logs, from: Formats.own.written) == [])
+        #expect(try GoldenBytes("succession").differences(logs, from: FormatVersions.own.written) == [])
     }
 
     @Test("the heir of a merge opens when both parents have closed") func merge() throws {
@@ -93,23 +93,23 @@ import Testing
         _ = try self.close(&parent)
         try parent.restart()
         let write = Rig.put("k1", 1, 100)
-        let decided = try parent.partition.evaluate(write, &parent.clocks, parent.store)
+        let decided = try parent.partition.evaluateWrite(write, clocks: &parent.clocks, store: parent.store)
         guard case .proposal(let proposal, _) = decided else { throw StoreError.io("no proposal") }
-        #expect(!parent.partition.admits(proposal))
+        #expect(!parent.partition.allowsProposal(proposal))
     }
 
     @Test("a partition with a mark does not close") func marked() throws {
         var parent = try self.parent()
-        let share = TransactionShare(
+        let share = PartitionSubtransaction(
             TransactionTag(TransactionID(time: 5, number: 1), writes: 2),
             home: PartitionID(2),
             token: nil,
             isSinglePartition: false,
             actions: [Rig.put("k1", 1, 100)]
         )
-        let decided = try parent.partition.evaluate(share, &parent.clocks, parent.store)
+        let decided = try parent.partition.evaluatePrepare(share, clocks: &parent.clocks, store: parent.store)
         guard case .proposals(let marks, _) = decided else { throw StoreError.io("no marks") }
         parent.append(marks[0])
-        #expect(parent.partition.closingProposal(cursor: 0, parent.clocks) == nil)
+        #expect(parent.partition.makeCloseProposal(cursor: 0, clocks: parent.clocks) == nil)
     }
 }

@@ -15,7 +15,7 @@ struct Rig {
     let store = MemoryStore()
     /// The payloads of the entries from 1 on.
     var log: [[UInt8]] = []
-    var clocks: Clocks
+    var clocks: NodeClocks
 
     init(
         region: UInt8 = 0,
@@ -38,7 +38,7 @@ struct Rig {
             region: RegionID(region),
             isChild: isChild
         )
-        self.clocks = Clocks(
+        self.clocks = NodeClocks(
             HybridClock(mode: mode, region: RegionID(region)),
             now: Instant(nanoseconds: 1),
             wall: WallTime(nanoseconds: 1_000_000)
@@ -89,18 +89,18 @@ struct Rig {
         return try UpdateExpression(parsing: Array(text.utf8), &names)
     }
 
-    private static func substitutions(_ value: Int?) throws -> Substitutions {
+    private static func substitutions(_ value: Int?) throws -> ExpressionPlaceholders {
         let values = value.map {
             [(key: Array(":v".utf8), value: AttributeValue.number(DecimalNumber($0)))]
         }
-        return try Substitutions(names: nil, values: values)
+        return try ExpressionPlaceholders(names: nil, values: values)
     }
 
     // MARK: The replica's life
 
     /// Decides and, if something is to be done, appends.
     mutating func evaluate(_ write: WriteRequest) throws -> WriteEvaluation {
-        let decided = try self.partition.evaluate(write, &self.clocks, self.store)
+        let decided = try self.partition.evaluateWrite(write, clocks: &self.clocks, store: self.store)
         if case .proposal(let proposal, _) = decided { self.append(proposal) }
         return decided
     }
@@ -112,7 +112,7 @@ struct Rig {
 
     /// Decides another region's batch and appends.
     mutating func receive(_ batch: ChangeBatch) throws -> RemoteBatchEvaluation {
-        let decided = try self.partition.evaluate(batch, &self.clocks, self.store)
+        let decided = try self.partition.evaluateRemoteBatch(batch, clocks: &self.clocks, store: self.store)
         if case .proposal(let proposal, _) = decided { self.append(proposal) }
         return decided
     }
@@ -124,7 +124,7 @@ struct Rig {
         while results.count < max, self.partition.appliedIndex < UInt64(self.log.count) {
             let index = self.partition.appliedIndex + 1
             results.append(
-                try self.partition.apply(self.log[Int(index) - 1], at: index, self.store)
+                try self.partition.applyLogEntry(self.log[Int(index) - 1], at: index, self.store)
             )
         }
         return results
@@ -133,7 +133,7 @@ struct Rig {
     mutating func commitTurn() throws {
         self.partition.persistMeta(into: self.store)
         try self.store.commit()
-        self.partition.turnCommitted()
+        self.partition.storeDidCommit()
     }
 
     mutating func settle() throws {
@@ -151,8 +151,8 @@ struct Rig {
 
     /// The process dies and comes back; the log is whole.
     mutating func restart() throws {
-        self.store.crash()
-        self.partition = try Partition.restored(
+        self.store.simulateCrash()
+        self.partition = try Partition.load(
             id: self.partition.id,
             descriptor: self.partition.descriptor,
             range: self.partition.range,
@@ -166,17 +166,17 @@ struct Rig {
     // MARK: Shipping
 
     /// The changes behind a cursor as one batch.
-    func collect(after cursor: ReplicationCursor, bytesMax: Int = .max) throws -> ChangeCollector {
-        var collector = ChangeCollector(after: cursor, bytesMax: bytesMax)
+    func collect(after cursor: ReplicationCursor, bytesMax: Int = .max) throws -> OutboundChangeCollector {
+        var collector = OutboundChangeCollector(after: cursor, bytesMax: bytesMax)
         while collector.cursor.index < self.partition.appliedIndex, !collector.isDone {
             let index = collector.cursor.index + 1
-            try collector.collect(self.log[Int(index) - 1], at: index)
+            try collector.collectLogEntry(self.log[Int(index) - 1], at: index)
         }
         return collector
     }
 
     func batch(after cursor: ReplicationCursor, bytesMax: Int = .max) throws -> ChangeBatch? {
-        try self.collect(after: cursor, bytesMax: bytesMax).batch(
+        try self.collect(after: cursor, bytesMax: bytesMax).makeBatch(
             source: self.partition.region,
             epoch: self.partition.id
         )
@@ -188,7 +188,7 @@ struct Rig {
         var found: [ItemKey: ItemRecord] = [:]
         var failure: (any Error)?
         let (from, to) = (
-            PartitionKeys.prefix(self.partition.id), PartitionKeys.end(self.partition.id)
+            PartitionStoreKeys.prefix(self.partition.id), PartitionStoreKeys.upperBound(of: self.partition.id)
         )
         try self.store.scan(.item, from: from, to: to, reverse: false) { key, value in
             do {
@@ -203,7 +203,7 @@ struct Rig {
     }
 
     func conflicts() throws -> [ConflictRecord] {
-        try self.partition.conflicts(after: 0, max: .max, self.store).map(\.record)
+        try self.partition.readConflicts(after: 0, max: .max, from: self.store).map(\.record)
     }
 }
 
@@ -227,12 +227,12 @@ extension WriteEvaluation {
 extension Partition {
     /// The item as of what is applied and committed, or nil.
     func get(_ key: ItemKey, _ store: any Store) throws(StoreError) -> Item? {
-        try self.storedRecord(key, store)?.item
+        try self.readStoredRecord(key, from: store)?.item
     }
 }
 
 extension RangeRead {
-    init(tokens: ClosedRange<Token>) {
+    init(tokens: ClosedRange<HashToken>) {
         self.init(keys: KeyRange(first: tokens.lowerBound, last: tokens.upperBound))
     }
 }

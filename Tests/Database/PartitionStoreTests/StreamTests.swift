@@ -22,7 +22,7 @@ import Testing
         rolls: UInt64? = nil,
         _ limits: Partition.ShardLimits = .init()
     ) throws {
-        let proposal = self.rig.partition.streamProposal(
+        let proposal = self.rig.partition.makeShardProposal(
             wanted,
             catalog: catalog,
             seals: seals,
@@ -36,7 +36,7 @@ import Testing
 
     private func told() throws -> [StreamRecord] {
         try self.rig.log.enumerated().flatMap {
-            try StreamRecord.all(in: $0.element, at: UInt64($0.offset + 1))
+            try StreamRecord.decodeAll(in: $0.element, at: UInt64($0.offset + 1))
         }
     }
 
@@ -48,8 +48,8 @@ import Testing
         let told = try self.told()
         #expect(told.map(\.event) == [.insert, .modify, .remove])
         let (one, two) = (Rig.item("a", 1, 1), Rig.item("a", 1, 2))
-        #expect(told.map(\.former) == [nil, one, two])
-        #expect(told.map(\.current) == [one, two, nil])
+        #expect(told.map(\.oldImage) == [nil, one, two])
+        #expect(told.map(\.newImage) == [one, two, nil])
         #expect(told.map(\.position) == told.map(\.position).sorted())
     }
 
@@ -70,8 +70,8 @@ import Testing
             try self.rig.run(WriteRequest(key: Rig.key("a", 1), action: .put(Item(map))))
         }
         let told = try self.told()
-        let before = [nil] + told.map(\.current).dropLast()
-        #expect(told.count > 200 && told.map(\.former) == before)
+        let before = [nil] + told.map(\.newImage).dropLast()
+        #expect(told.count > 200 && told.map(\.oldImage) == before)
     }
 
     @Test("keep once what a change left as it was")
@@ -84,7 +84,7 @@ import Testing
         }
         let sizes = self.rig.log.suffix(2).map(\.count)
         #expect(sizes[1] < sizes[0] + 50)
-        #expect(try self.told().last?.former?.size ?? 0 > 1_000)
+        #expect(try self.told().last?.oldImage?.size ?? 0 > 1_000)
     }
 
     @Test("tell nothing of a write that leaves the item as it was")
@@ -98,7 +98,7 @@ import Testing
     mutating func pipelined() throws {
         for value in 1...3 { _ = try self.rig.evaluate(Rig.put("a", 1, value)) }
         try self.rig.settle()
-        #expect(try self.told().map(\.former) == [nil, Rig.item("a", 1, 1), Rig.item("a", 1, 2)])
+        #expect(try self.told().map(\.oldImage) == [nil, Rig.item("a", 1, 1), Rig.item("a", 1, 2)])
     }
 
     @Test("of keys alone keep no former items")
@@ -107,7 +107,7 @@ import Testing
         try self.follow(other, catalog: 2)
         try self.rig.run(Rig.put("a", 1, 1))
         try self.rig.run(Rig.put("a", 1, 2))
-        #expect(try self.told().map(\.former) == [nil, nil])
+        #expect(try self.told().map(\.oldImage) == [nil, nil])
         #expect(self.rig.partition.streams.all.map { $0.end != nil } == [true, false])
     }
 
@@ -120,7 +120,7 @@ import Testing
         try self.rig.settle()
         _ = try self.rig.receive(batch)
         try self.rig.settle()
-        #expect(try self.told().map(\.current) == [Rig.item("a", 1, 7)])
+        #expect(try self.told().map(\.newImage) == [Rig.item("a", 1, 7)])
     }
 
     @Test("go on in another shard, in which clocks that were set back count on")
@@ -184,8 +184,8 @@ import Testing
             let sealed = self.rig.partition
             #expect(sealed.streams.isSealed && sealed.streams.all == [shard])
             #expect(sealed.itemCount + sealed.tombstoneCount + sealed.sizeBytes == 0)
-            #expect(sealed.shardBytes == former.shardBytes && sealed.newest == former.newest)
-            #expect(try sealed.violations(self.rig.store) == [])
+            #expect(sealed.shardBytes == former.shardBytes && sealed.newestTimestamp == former.newestTimestamp)
+            #expect(try sealed.verifyAgainstStore(self.rig.store) == [])
             #expect(sealed.checkInvariants() == [])
             try self.rig.restart()
         }
@@ -218,6 +218,6 @@ import Testing
         try self.rig.restart()
         #expect(self.rig.partition.streams == shards)
         try self.rig.run(Rig.put("a", 1, 2))
-        #expect(try self.told().last?.former == Rig.item("a", 1, 1))
+        #expect(try self.told().last?.oldImage == Rig.item("a", 1, 1))
     }
 }

@@ -13,10 +13,10 @@ import Testing
         _ tag: TransactionTag,
         home: UInt64 = 9,
         isWhole: Bool = false,
-        token: TokenUse? = nil,
+        token: IdempotencyTokenUse? = nil,
         _ actions: WriteRequest...
-    ) -> TransactionShare {
-        TransactionShare(
+    ) -> PartitionSubtransaction {
+        PartitionSubtransaction(
             tag,
             home: PartitionID(home),
             token: token,
@@ -43,7 +43,7 @@ import Testing
             let share = Self.share(Self.tag, action, try Self.check("b", "attribute_exists(p)"))
             guard
                 case .rejected(_, dependsOn: 1) =
-                    try rig.partition.evaluate(share, &rig.clocks, rig.store)
+                    try rig.partition.evaluatePrepare(share, clocks: &rig.clocks, store: rig.store)
             else {
                 Issue.record("\(action) is answered at once")
                 continue
@@ -136,11 +136,11 @@ import Testing
     @Test("what was decided, and which tokens were used, is forgotten when it is old")
     func forgetting() throws {
         var rig = Rig()
-        let use = TokenUse(token: [1, 2, 3], fingerprint: 7)
+        let use = IdempotencyTokenUse(token: [1, 2, 3], fingerprint: 7)
         let share = Self.share(Self.tag, home: 1, isWhole: true, token: use, Rig.put("a", 1, 1))
         #expect(try rig.prepare(share))
         try rig.settle()
-        #expect(try rig.partition.tokenRecord(for: use.token, rig.store)?.readUnits == [2])
+        #expect(try rig.partition.idempotencyRecord(for: use.token, in: rig.store)?.readUnits == [2])
         #expect(try !rig.prepare(share), "a repetition changes nothing")
         let early = try rig.partition.expiredTransactionRecords(after: nil, rig.clocks, rig.store)
         #expect(early.proposal == nil && early.next == nil)
@@ -151,7 +151,7 @@ import Testing
         let late = try rig.partition.expiredTransactionRecords(after: nil, rig.clocks, rig.store)
         rig.append(try #require(late.proposal))
         try rig.settle()
-        #expect(try rig.partition.tokenRecord(for: use.token, rig.store) == nil)
+        #expect(try rig.partition.idempotencyRecord(for: use.token, in: rig.store) == nil)
     }
 
     @Test("a decision that is not carried out is never forgotten")
@@ -159,16 +159,16 @@ import Testing
         var rig = Rig()
         #expect(try rig.prepare(Self.share(Self.tag, home: 1, Rig.put("a", 1, 1))))
         // Of a large transaction, carried out in several entries, some may be lost with a leader.
-        let command = rig.partition.evaluate(
-            cancelling: TransactionID(time: 1, number: 1),
+        let command = rig.partition.evaluateAbort(
+            of: TransactionID(time: 1, number: 1),
             recordsAbort: true,
-            rig.clocks
+            clocks: rig.clocks
         )
         rig.append(try #require(command))
         try rig.settle()
         rig.wall += TransactionLimits.retention
         rig.clocks.now = rig.clocks.now + TransactionLimits.retention
-        rig.append(rig.partition.proposal(deletingDecisions: [Self.tag.id]))
+        rig.append(rig.partition.makeCleanupProposal(deletingDecisions: [Self.tag.id]))
         let late = try rig.partition.expiredTransactionRecords(after: nil, rig.clocks, rig.store)
         #expect(late.proposal != nil && late.committed.isEmpty)
         #expect(try rig.commit(Self.tag.id))
@@ -177,19 +177,19 @@ import Testing
     @Test("a token is whose request came first, until nobody who made that request is left")
     func claims() throws {
         var rig = Rig()
-        let first = TokenUse(token: [1], fingerprint: 7)
-        let second = TokenUse(token: [1], fingerprint: 8)
+        let first = IdempotencyTokenUse(token: [1], fingerprint: 7)
+        let second = IdempotencyTokenUse(token: [1], fingerprint: 8)
         let ids = (1...4).map { TransactionID(time: $0, number: 1) }
-        func claim(_ use: TokenUse, _ id: TransactionID) throws -> UInt64 {
-            try rig.partition.claimToken(use, by: id, rig.clocks, rig.store)
+        func claim(_ use: IdempotencyTokenUse, _ id: TransactionID) throws -> UInt64 {
+            try rig.partition.claimIdempotencyToken(use, by: id, clocks: rig.clocks, store: rig.store)
         }
         #expect(try claim(first, ids[0]) == 7)
         #expect(try claim(first, ids[1]) == 7, "the same request again")
         #expect(try claim(second, ids[2]) == 7)
-        rig.partition.releaseToken(second, by: ids[2])
-        rig.partition.releaseToken(first, by: ids[0])
+        rig.partition.releaseIdempotencyToken(second, by: ids[2])
+        rig.partition.releaseIdempotencyToken(first, by: ids[0])
         #expect(try claim(second, ids[2]) == 7, "the other one is still under way")
-        rig.partition.releaseToken(first, by: ids[1])
+        rig.partition.releaseIdempotencyToken(first, by: ids[1])
         #expect(try claim(second, ids[2]) == 8)
         // Whoever asks again and again does not keep it from being forgotten.
         for _ in 0..<10 {
@@ -202,8 +202,8 @@ import Testing
 
 extension Rig {
     /// Decides a share and appends what comes of it; whether it is prepared, or done.
-    fileprivate mutating func prepare(_ share: TransactionShare) throws -> Bool {
-        let decided = try self.partition.evaluate(share, &self.clocks, self.store)
+    fileprivate mutating func prepare(_ share: PartitionSubtransaction) throws -> Bool {
+        let decided = try self.partition.evaluatePrepare(share, clocks: &self.clocks, store: self.store)
         guard case .proposals(let proposals, _) = decided else { return false }
         for proposal in proposals { self.append(proposal) }
         return true
@@ -211,12 +211,12 @@ extension Rig {
 
     /// Carries out what is marked; whether there was anything.
     fileprivate mutating func commit(_ id: TransactionID) throws -> Bool {
-        let decided = try self.partition.evaluate(
-            committing: id,
+        let decided = try self.partition.evaluateCommit(
+            of: id,
             writes: nil,
-            nil,
-            &self.clocks,
-            self.store
+            details: nil,
+            clocks: &self.clocks,
+            store: self.store
         )
         guard case .proposals(let proposals, _) = decided else { return false }
         for proposal in proposals { self.append(proposal) }

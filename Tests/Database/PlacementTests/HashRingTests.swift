@@ -7,7 +7,7 @@ private struct NaiveRing {
     var members: [RingMember]
     var tokensPerNode: Int
 
-    func replicas(for token: Token, count: Int) -> [NodeID] {
+    func replicas(for token: HashToken, count: Int) -> [NodeID] {
         var points: [(distance: UInt64, member: RingMember)] = []
         for member in self.members {
             for number in 1...self.tokensPerNode {
@@ -42,15 +42,15 @@ struct HashRingTests {
     @Test("replicas are those of a naive ring", arguments: 0..<60)
     func agreesWithModel(seed: UInt64) {
         var random = SplitMix64(seed: seed)
-        let count = Int(random.below(12)) + 1
-        let zones = Int(random.below(5)) + 1
+        let count = Int(random.next(below: 12)) + 1
+        let zones = Int(random.next(below: 5)) + 1
         let members = members(count, zones: zones, prefix: "r\(seed)").shuffled(using: &random)
-        let tokens = Int(random.below(40)) + 1
+        let tokens = Int(random.next(below: 40)) + 1
         let ring = HashRing(members, tokensPerNode: tokens)
         let model = NaiveRing(members: members, tokensPerNode: tokens)
         for _ in 0..<50 {
             let token = random.next()
-            let wanted = Int(random.below(6)) + 1
+            let wanted = Int(random.next(below: 6)) + 1
             #expect(
                 ring.replicas(for: token, count: wanted)
                     == model.replicas(for: token, count: wanted),
@@ -64,7 +64,7 @@ struct HashRingTests {
         let members = members(5, zones: 5)
         let ring = HashRing(members, tokensPerNode: 3)
         let model = NaiveRing(members: members, tokensPerNode: 3)
-        var tokens: [Token] = [0, 1, .max, .max - 1]
+        var tokens: [HashToken] = [0, 1, .max, .max - 1]
         for member in members {
             for number in 1...3 {
                 let point = XXHash64.hash(Array(member.name.utf8), seed: UInt64(number))
@@ -95,15 +95,15 @@ struct HashRingTests {
     @Test("an empty ring has no replicas, a small one has what it has")
     func small() {
         #expect(HashRing([]).replicas(for: 5, count: 3) == [])
-        #expect(HashRing([]).ownership().isEmpty)
+        #expect(HashRing([]).ownershipShares().isEmpty)
         let lone = HashRing(members(1, zones: 1))
         #expect(lone.replicas(for: 5, count: 3) == [NodeID(0)])
-        #expect(lone.ownership().map(\.partsPerMillion) == [1_000_000])
+        #expect(lone.ownershipShares().map(\.partsPerMillion) == [1_000_000])
     }
 
     @Test("shares add up to the whole circle", arguments: 1..<20)
     func sharesAddUp(count: Int) {
-        let shares = HashRing(members(count, zones: 3)).ownership()
+        let shares = HashRing(members(count, zones: 3)).ownershipShares()
         let sum = shares.reduce(0) { $0 + Int($1.partsPerMillion) }
         #expect(abs(sum - 1_000_000) <= count)
     }
@@ -116,7 +116,7 @@ struct HashRingTests {
         let rings = 150
         for seed in 0..<rings {
             let ring = HashRing(members(count, zones: 3, prefix: "region-\(seed)"))
-            for (_, share) in ring.ownership() {
+            for (_, share) in ring.ownershipShares() {
                 let deviation = Double(share) * Double(count) / 1_000_000 - 1
                 squares += deviation * deviation
                 if abs(deviation) > 0.15 { beyond += 1 }
@@ -132,7 +132,7 @@ struct HashRingTests {
         var squares = 0.0
         for seed in 0..<150 {
             let ring = HashRing(members(3, zones: 3, prefix: "r\(seed)"), tokensPerNode: 128)
-            for (_, share) in ring.ownership() {
+            for (_, share) in ring.ownershipShares() {
                 let deviation = Double(share) * 3 / 1_000_000 - 1
                 squares += deviation * deviation
             }

@@ -49,7 +49,7 @@ struct PartitionMapTests {
         map.add(9, on: ring)
         let added = map.add(3, partitions: count, on: ring)
         var random = SplitMix64(seed: UInt64(count))
-        var tokens: [Token] = [0, .max] + added.flatMap { [$0.range.first, $0.range.last] }
+        var tokens: [HashToken] = [0, .max] + added.flatMap { [$0.range.first, $0.range.last] }
         tokens += (0..<200).map { _ in random.next() }
         for token in tokens {
             let found = try #require(map.partition(of: TableID(3), for: token))
@@ -199,8 +199,8 @@ struct PartitionMapTests {
         var accepted = 0
         for _ in 0..<500 {
             var copy = bytes
-            for _ in 0...random.below(3) {
-                copy[Int(random.below(UInt64(copy.count)))] = UInt8(
+            for _ in 0...random.next(below: 3) {
+                copy[Int(random.next(below: UInt64(copy.count)))] = UInt8(
                     truncatingIfNeeded: random.next()
                 )
             }

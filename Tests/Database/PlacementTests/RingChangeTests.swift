@@ -10,14 +10,14 @@ import Testing
         }
     }
 
-    private static func change(_ before: String, _ after: String, copies: Int = 3) -> RingChange {
+    private static func change(_ before: String, _ after: String, copies: Int = 3) -> RingChangeImpact {
         let ring = HashRing(Self.members(before))
         var random = SplitMix64(seed: 1)
         let groups = (0..<1_200).map { _ in
             let token = random.next()
-            return PlacedGroup(token: token, nodes: ring.replicas(for: token, count: copies))
+            return RaftGroupPlacement(token: token, nodes: ring.replicas(for: token, count: copies))
         }
-        return RingChange(
+        return RingChangeImpact(
             groups,
             from: ring,
             to: HashRing(Self.members(after)),
@@ -65,11 +65,11 @@ import Testing
             ring: ring,
             incarnations: replicas
         ).map(\.id)
-        func shifts(_ nodes: [[Int]]) -> [LeaderBalance.Shift] {
+        func shifts(_ nodes: [[Int]]) -> [LeaderBalancer.LeaderTransfer] {
             for (id, nodes) in zip(ids, nodes) {
                 _ = map.setReplicas(of: id, to: nodes.map { replicas[$0] })
             }
-            return LeaderBalance.shifts(of: map.partitions(of: TableID(1)) ?? [], limit: 10)
+            return LeaderBalancer.planTransfers(for: map.partitions(of: TableID(1)) ?? [], limit: 10)
         }
         #expect(
             shifts([[0, 1], [0, 1], [1, 2]]) == [

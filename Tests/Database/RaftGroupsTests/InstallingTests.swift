@@ -13,22 +13,22 @@ private struct Follower {
     static let other = ReplicaID(node: NodeID(2), incarnation: 1)
     static let term = Term(3)
 
-    let group: GroupReplica
-    var turn: Turn
+    let group: RaftGroupReplica
+    var turn: EventLoopContext
 
     init() throws {
         let region = RegionID(0)
         let storage = try NodeStorage.inMemory()
-        self.turn = Turn(
-            GroupSettings(region: region),
+        self.turn = EventLoopContext(
+            RaftGroupSettings(region: region),
             storage,
-            Peers(own: Self.own.node, regions: [region, region, region], now: .zero),
+            ClusterPeers(localNode: Self.own.node, regions: [region, region, region], now: .zero),
             HybridClock(mode: .hybrid, region: region),
             SplitMix64(seed: 1)
         )
         let members = Configuration(voters: [Self.own, Self.leader, Self.other])
-        let stored = StoredGroup(.catalog, storage)
-        self.group = CatalogReplica(stored, Self.own, .fresh(members), &self.turn)
+        let stored = RaftGroupStorage(.catalog, storage)
+        self.group = CatalogReplica(stored, Self.own, .initial(members), &self.turn)
         self.group.bootstrap(with: members)
     }
 
@@ -43,7 +43,7 @@ private struct Follower {
             commit: .zero,
             wantsResponse: true
         )
-        _ = self.group.receive(.append(append), from: Self.leader, &self.turn)
+        _ = self.group.receiveRaftMessage(.append(append), from: Self.leader, &self.turn)
     }
 
     mutating func receive(chunk sequence: UInt64) -> Bool {
@@ -64,12 +64,12 @@ private struct Follower {
                 ) : nil,
             records: []
         )
-        return self.group.receive(chunk, &self.turn)
+        return self.group.receiveSnapshotChunk(chunk, &self.turn)
     }
 
     /// Ends the turn, and returns what the leader was told since the last time.
     mutating func acknowledged() -> [LogIndex] {
-        if self.group.flush(&self.turn) { self.group.endFlush(&self.turn) }
+        if self.group.flushRaft(&self.turn) { self.group.endFlush(&self.turn) }
         return self.turn.takeOutputs().compactMap { output in
             guard case .send(.appendResponse(let response), to: Self.leader) = output,
                 case .matched(let index) = response.outcome
@@ -110,13 +110,13 @@ private struct Follower {
                 commit: .zero,
                 wantsResponse: true
             )
-            _ = follower.group.receive(.append(takeover), from: Follower.other, &follower.turn)
+            _ = follower.group.receiveRaftMessage(.append(takeover), from: Follower.other, &follower.turn)
         }
         _ = follower.group.handleConnectionReset(sender, &follower.turn)
         let told = follower.acknowledged()
         #expect(told == [] && follower.group.isInstalling)
         let isGivenUp = end == 1 || end == 3
-        let begun = follower.turn.schedule.takeInstalled()
+        let begun = follower.turn.scheduler.takeReplicasToReload()
         #expect(begun == (isGivenUp ? [.catalog] : []))
         let goesOn = follower.receive(chunk: 1)
         #expect(goesOn != isGivenUp)

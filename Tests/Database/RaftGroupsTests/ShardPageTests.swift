@@ -13,15 +13,15 @@ private struct Loner {
     static let schema = KeySchema(partitionKey: KeyAttribute(name: [0x70], type: .string))
 
     let group: PartitionReplica
-    var turn: Turn
+    var turn: EventLoopContext
 
     init() throws {
         let region = RegionID(0)
         let storage = try NodeStorage.inMemory()
-        self.turn = Turn(
-            GroupSettings(region: region),
+        self.turn = EventLoopContext(
+            RaftGroupSettings(region: region),
             storage,
-            Peers(own: Self.own.node, regions: [region], now: .zero),
+            ClusterPeers(localNode: Self.own.node, regions: [region], now: .zero),
             HybridClock(mode: .hybrid, region: region),
             SplitMix64(seed: 1)
         )
@@ -34,17 +34,17 @@ private struct Loner {
         )
         let members = Configuration(voters: [Self.own])
         self.group = PartitionReplica(
-            StoredGroup(id, storage),
+            RaftGroupStorage(id, storage),
             Self.own,
-            .fresh(members),
+            .initial(members),
             Partition(id: id, descriptor: descriptor, range: .whole, region: region),
             &self.turn
         )
         self.group.bootstrap(with: members)
-        var readers = FeedSubscribers()
+        var readers = ChangeFeedSubscribers()
         readers.stream = .init(StreamID(WallTime(nanoseconds: 1)), .new)
-        self.group.setInitialReaders(readers)
-        self.turn.begin(now: .zero, wall: WallTime(nanoseconds: 1_000_000_000))
+        self.group.setInitialSubscribers(readers)
+        self.turn.updateClocks(now: .zero, wall: WallTime(nanoseconds: 1_000_000_000))
         self.group.campaign(&self.turn)
         try self.settle()
         self.group.beginLeading(&self.turn)
@@ -54,7 +54,7 @@ private struct Loner {
     /// Ends turns until nothing is left to do.
     mutating func settle() throws {
         for _ in 0..<3 {
-            if self.group.flush(&self.turn) { self.group.endFlush(&self.turn) }
+            if self.group.flushRaft(&self.turn) { self.group.endFlush(&self.turn) }
             try self.turn.storage.commit(sync: false)
             self.group.turnCommitted()
             _ = self.turn.takeOutputs()
@@ -63,13 +63,13 @@ private struct Loner {
 
     /// Writes the same item again and again: only the first write changes it.
     mutating func put(_ name: String, times: Int, at second: UInt64) throws {
-        self.turn.begin(now: .zero, wall: WallTime(nanoseconds: second * 1_000_000_000))
+        self.turn.updateClocks(now: .zero, wall: WallTime(nanoseconds: second * 1_000_000_000))
         var map = AttributeMap()
         map[[0x70]] = .string(Array(name.utf8))
         let item = Item(map)
         let write = WriteRequest(key: try ItemKey(Self.schema, from: item), action: .put(item))
         for _ in 0..<times {
-            guard case .proposal(let proposal, _) = try self.group.evaluate(write, &self.turn)
+            guard case .proposal(let proposal, _) = try self.group.evaluateWrite(write, &self.turn)
             else { continue }
             _ = try self.group.propose(proposal, &self.turn)
         }
@@ -79,7 +79,7 @@ private struct Loner {
     var shard: UInt64 { self.group.shards.last!.start }
 
     func page(_ position: StreamPosition, logBytesMax: Int) throws -> StreamPage {
-        try self.group.page(
+        try self.group.readStreamPage(
             ofShard: self.shard,
             from: position,
             recordsMax: 10,
@@ -112,13 +112,13 @@ private struct Loner {
         #expect(counts.count > 10 && counts.reduce(0, +) == 2)
         let end = try self.loner.page(position, logBytesMax: 4_096)
         #expect(end.records.isEmpty && end.next == position && !end.hasMore)
-        #expect(try self.loner.group.streamedRecords()?.count == 2)
+        #expect(try self.loner.group.readAllStreamRecords()?.count == 2)
     }
 
     @Test("is found by its time, if need be by reading on", arguments: [256, 1 << 20])
     func times(logBytesMax: Int) throws {
         let places = try [5, 15, 25].map { second in
-            try self.loner.group.position(
+            try self.loner.group.findStreamPosition(
                 inShard: self.loner.shard,
                 at: WallTime(nanoseconds: second * 1_000_000_000),
                 logBytesMax: logBytesMax

@@ -25,7 +25,7 @@ import Testing
     func appliesWhatIsDelivered() async {
         await #expect(processExitsWith: .failure) {
             var host = Host()
-            host.replica.applied(through: LogIndex(1))
+            host.replica.markApplied(through: LogIndex(1))
         }
     }
 }

@@ -19,7 +19,7 @@ struct Disk: LogStorage, Sendable {
     private(set) var log: [Entry] = []
     private(set) var batch: [Change] = []
 
-    init(_ configuration: Configuration) { self.durable = .fresh(configuration) }
+    init(_ configuration: Configuration) { self.durable = .initial(configuration) }
 
     /// A disk on which former terms left these entries; none of them is known to be committed.
     init(_ configuration: Configuration, term: Term, log: [Entry]) {

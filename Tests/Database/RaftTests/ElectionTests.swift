@@ -172,7 +172,7 @@ import Testing
         let effects = host.hear(.voteRequest(4, pre: true), from: 2)
         #expect(effects == [.send(Group.id(2), .vote(4, pre: true))])
         #expect(host.hear(.voteRequest(4, pre: true), from: 3).sent(to: 3) == [.vote(4, pre: true)])
-        host.input { $0.leaderLost(now: .zero, into: &$2) }
+        host.input { $0.handleLeaderLost(now: .zero, into: &$2) }
         #expect(host.turn().sent(to: 2) == [.voteRequest(4, pre: true)])
         #expect(host.term == 3)
     }
@@ -180,7 +180,7 @@ import Testing
     @Test("only a majority of pre-votes starts an election")
     func needsMajority() {
         var host = Host(voters: 5, term: 3)
-        host.input { $0.leaderLost(now: .zero, into: &$2) }
+        host.input { $0.handleLeaderLost(now: .zero, into: &$2) }
         _ = host.hear(.vote(4, pre: true), from: 2)
         #expect(host.term == 3)
         let effects = host.hear(.vote(4, pre: true), from: 3)
@@ -191,7 +191,7 @@ import Testing
     @Test("a refused pre-vote teaches the candidate a higher term")
     func learnsTerm() {
         var host = Host(term: 3)
-        host.input { $0.leaderLost(now: .zero, into: &$2) }
+        host.input { $0.handleLeaderLost(now: .zero, into: &$2) }
         _ = host.hear(.vote(8, pre: true, granted: false), from: 2)
         #expect(host.term == 8)
     }

@@ -109,7 +109,7 @@ struct Group: Sendable {
 
     mutating func leaderLost(_ number: Int) {
         let now = self.now
-        self[number].input { $0.leaderLost(now: now, into: &$2) }
+        self[number].input { $0.handleLeaderLost(now: now, into: &$2) }
         self.endTurn(number)
     }
 
@@ -119,12 +119,12 @@ struct Group: Sendable {
     }
 
     mutating func peerReset(_ number: Int, _ peer: Int) {
-        self[number].input { $0.peerReset(Self.id(peer), into: &$2) }
+        self[number].input { $0.handlePeerReconnected(Self.id(peer), into: &$2) }
         self.endTurn(number)
     }
 
     mutating func peerDown(_ number: Int, _ peer: Int) {
-        self[number].replica.peerDown(Self.id(peer))
+        self[number].replica.markPeerDown(Self.id(peer))
         self.endTurn(number)
     }
 

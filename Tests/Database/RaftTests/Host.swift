@@ -120,7 +120,7 @@ struct Host: Sendable {
             {
                 self.disk.write(.configuration(members, entry.index))
             }
-            self.replica.applied(through: entry.index)
+            self.replica.markApplied(through: entry.index)
         }
     }
 }

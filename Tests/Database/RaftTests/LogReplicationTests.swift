@@ -152,7 +152,7 @@ import Testing
     func readsNothing() throws {
         let members = Configuration(voters: [1, 2].map(Group.id))
         var replicas = members.voters.map {
-            Replica(id: $0, restored: .fresh(members), seed: 1, UnreadableLog())
+            Replica(id: $0, restored: .initial(members), seed: 1, UnreadableLog())
         }
         var now = Instant(nanoseconds: 1)
         var effects: [RaftEffect] = []
@@ -165,7 +165,7 @@ import Testing
                 let turn = effects
                 effects.removeAll()
                 for case .apply(let entries) in turn {
-                    replicas[number].applied(through: entries[entries.count - 1].index)
+                    replicas[number].markApplied(through: entries[entries.count - 1].index)
                 }
                 for (_, message) in turn.sent {
                     replicas[1 - number].receive(

@@ -63,8 +63,8 @@ import Testing
         var accepted = 0
         for round in 0..<20_000 {
             var bytes = self.encoded(Self.samples[round % Self.samples.count])
-            for _ in 0...random.below(3) {
-                bytes[Int(random.below(UInt64(bytes.count)))] = UInt8(random.below(256))
+            for _ in 0...random.next(below: 3) {
+                bytes[Int(random.next(below: UInt64(bytes.count)))] = UInt8(random.next(below: 256))
             }
             var reader = ByteReader(bytes)
             guard let message = try? RaftMessage(decoding: &reader) else { continue }

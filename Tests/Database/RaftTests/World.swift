@@ -104,7 +104,7 @@ struct World {
             self.transport == .datagrams
                 && self.random.chance(self.lossPerMillion / 2, outOf: 1_000_000) ? 2 : 1
         for _ in 0..<copies {
-            let delay = self.random.below(self.delayMax) * Self.round
+            let delay = self.random.next(below: self.delayMax) * Self.round
             self.packets.append(
                 Packet(
                     source: source,
@@ -148,7 +148,7 @@ struct World {
             self.broken.removeAll { $0 == pair }
             for (node, peer) in [(one, other), (other, one)] {
                 self.nodes[node].peers[peer].leaseUntil = .zero
-                self.nodes[node].host.input { $0.peerReset(Self.id(peer), into: &$2) }
+                self.nodes[node].host.input { $0.handlePeerReconnected(Self.id(peer), into: &$2) }
             }
         }
     }
@@ -197,7 +197,7 @@ struct World {
         self.nodes[target].peers[source].heardAt = self.now
         if self.nodes[target].peers[source].isDown {
             self.nodes[target].peers[source].isDown = false
-            self.nodes[target].host.input { $0.peerReset(Self.id(source), into: &$2) }
+            self.nodes[target].host.input { $0.handlePeerReconnected(Self.id(source), into: &$2) }
         }
         switch packet.content {
         case .heartbeat(let sentAt):
@@ -252,13 +252,13 @@ struct World {
                 continue
             }
             self.nodes[number].peers[peer].isDown = true
-            self.nodes[number].host.replica.peerDown(Self.id(peer))
+            self.nodes[number].host.replica.markPeerDown(Self.id(peer))
         }
         let replica = self.nodes[number].host.replica
         if let leader = replica.leader, leader != replica.id {
             let peer = self.nodes[number].peers[Int(leader.node.index)]
             if now >= peer.promisedUntil, now.since(peer.heardAt) >= Self.lease {
-                self.nodes[number].host.input { $0.leaderLost(now: now, into: &$2) }
+                self.nodes[number].host.input { $0.handleLeaderLost(now: now, into: &$2) }
             }
         }
         let isTick = now.nanoseconds % ConsensusLimits.tickInterval == 0
@@ -278,7 +278,7 @@ struct World {
                 self.nodes[number].host.replica.snapshotEnded(to: peer)
             case .becameLeader:
                 for peer in self.nodes.indices where self.nodes[number].peers[peer].isDown {
-                    self.nodes[number].host.replica.peerDown(Self.id(peer))
+                    self.nodes[number].host.replica.markPeerDown(Self.id(peer))
                 }
             case .truncate, .append, .setVote, .apply, .becameFollower, .configurationChanged:
                 break

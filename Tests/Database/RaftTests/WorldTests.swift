@@ -94,11 +94,11 @@ struct Trial {
         self.random = SplitMix64(seed: seed &* 0x9E37_79B9)
         let voters = seed % 2 == 0 ? 3 : 5
         let transport: World.Transport = seed / 2 % 2 == 0 ? .streams : .datagrams
-        let learners = Int(self.random.below(2))
-        self.proposalRate = [1, 4, 16][Int(self.random.below(3))]
+        let learners = Int(self.random.next(below: 2))
+        self.proposalRate = [1, 4, 16][Int(self.random.next(below: 3))]
         self.world = World(voters: voters, learners: learners, transport: transport, seed: seed)
-        self.world.lossPerMillion = self.random.below(3) * 50_000
-        self.world.delayMax = 1 + self.random.below(4)
+        self.world.lossPerMillion = self.random.next(below: 3) * 50_000
+        self.world.delayMax = 1 + self.random.next(below: 4)
     }
 
     var summary: String {
@@ -112,7 +112,7 @@ struct Trial {
     }
 
     mutating func run() {
-        let first = Int(self.random.below(3))
+        let first = Int(self.random.next(below: 3))
         let now = self.world.now
         self.world.nodes[first].host.input { $0.campaign(now: now, into: &$2) }
         self.world.endTurn(first)
@@ -137,8 +137,8 @@ struct Trial {
     // MARK: Chaos
 
     private mutating func disturb() {
-        let number = Int(self.random.below(UInt64(self.world.nodes.count)))
-        switch self.random.below(60) {
+        let number = Int(self.random.next(below: UInt64(self.world.nodes.count)))
+        switch self.random.next(below: 60) {
         case 0, 1: self.world.crash(number)
         case 2...5: self.world.restart(number)
         case 6: self.world.cut = [number]
@@ -170,7 +170,7 @@ struct Trial {
 
     private mutating func transfer() {
         guard let leader = self.leader else { return }
-        let target = World.id(Int(self.random.below(UInt64(self.world.nodes.count))))
+        let target = World.id(Int(self.random.next(below: UInt64(self.world.nodes.count))))
         guard (try? self.world.nodes[leader].host.transfer(to: target)) != nil else { return }
         self.marks.transfers += 1
     }
@@ -198,7 +198,7 @@ struct Trial {
     private mutating func propose() {
         for number in self.world.nodes.indices where self.world.nodes[number].isUp {
             guard self.world.nodes[number].host.replica.isLeader else { continue }
-            for _ in 0..<self.random.below(3) {
+            for _ in 0..<self.random.next(below: 3) {
                 self.proposals += 1
                 _ = try? self.world.nodes[number].host.propose(
                     withUnsafeBytes(of: self.proposals) { Array($0) }

@@ -5,30 +5,30 @@ import Testing
 
 @Suite("Rewriting requests and responses") struct RewritingTests {
     @Test func unprocessedPositions() throws {
-        #expect(BatchSplit.positions(among: [0, 1, 2, 3], RequestFilter()) == [2, 3])
-        #expect(BatchSplit.positions(among: [4], RequestFilter()) == [4])
+        #expect(UnprocessedItemsSplit.chooseUnprocessed(among: [0, 1, 2, 3], filter: RequestFilter()) == [2, 3])
+        #expect(UnprocessedItemsSplit.chooseUnprocessed(among: [4], filter: RequestFilter()) == [4])
         let keyed = RequestFilter(key: try KeyPattern("pk=*"))
-        #expect(BatchSplit.positions(among: [0, 3], keyed) == [0, 3])
+        #expect(UnprocessedItemsSplit.chooseUnprocessed(among: [0, 3], filter: keyed) == [0, 3])
     }
 
     @Test("withheld writes join those that the node left unprocessed") func writes() throws {
         let body = try json("{'RequestItems': {'a': [0, 1, 2], 'b': [3]}, 'Other': true}")
-        let split = BatchSplit(body, withholding: [1, 3])
+        let split = UnprocessedItemsSplit(body, withholding: [1, 3])
         #expect(try split.request == json("{'RequestItems': {'a': [0, 2]}, 'Other': true}"))
-        let response = split.response(from: try json("{'UnprocessedItems': {'a': [2]}}"))
+        let response = split.addUnprocessedItems(to: try json("{'UnprocessedItems': {'a': [2]}}"))
         #expect(try response == json("{'UnprocessedItems': {'a': [2, 1], 'b': [3]}}"))
-        #expect(BatchSplit(body, withholding: [0, 1, 2, 3]).request == nil)
+        #expect(UnprocessedItemsSplit(body, withholding: [0, 1, 2, 3]).request == nil)
     }
 
     @Test("unprocessed keys keep their options") func reads() throws {
         let other = "'b': {'Keys': [2], 'ProjectionExpression': 'x'}"
         let body = try json("{'RequestItems': {'a': {'Keys': [0, 1]}, \(other)}}")
-        let split = BatchSplit(body, withholding: [2])
+        let split = UnprocessedItemsSplit(body, withholding: [2])
         let partial = try json("{'Responses': {'a': [0]}, 'UnprocessedKeys': {}}")
         let expected = "{'Responses': {'a': [0], 'b': []}, 'UnprocessedKeys': {\(other)}}"
-        #expect(try split.response(from: partial) == json(expected))
+        #expect(try split.addUnprocessedItems(to: partial) == json(expected))
         #expect(split.dropsProjection)
-        #expect(!BatchSplit(body, withholding: [1]).dropsProjection)
+        #expect(!UnprocessedItemsSplit(body, withholding: [1]).dropsProjection)
     }
 
     @Test(arguments: [
@@ -53,31 +53,31 @@ import Testing
             """
         ).serialized()
         let batch = try OperationDecoder.decode(.batchWriteItem, body: bytes.indices, in: bytes)
-        #expect(BatchSplit.fitsSchemas(batch, tables: ["shop": table]) == fits)
-        #expect(!BatchSplit.fitsSchemas(batch, tables: [:]))
+        #expect(UnprocessedItemsSplit.fitsSchemas(batch, tables: ["shop": table]) == fits)
+        #expect(!UnprocessedItemsSplit.fitsSchemas(batch, tables: [:]))
     }
 
     @Test func shortPages() {
         #expect(
-            ShortPage.request(["Limit": 9, "TableName": "t"]) == ["Limit": 1, "TableName": "t"]
+            ShortPageFault.limitRequestToOneItem(["Limit": 9, "TableName": "t"]) == ["Limit": 1, "TableName": "t"]
         )
-        #expect(ShortPage.request(["Limit": 1]) == nil)
-        #expect(ShortPage.response(from: ["Items": []]) == nil)
-        #expect(ShortPage.response(from: ["LastEvaluatedKey": 1]) == ["LastEvaluatedKey": 1])
+        #expect(ShortPageFault.limitRequestToOneItem(["Limit": 1]) == nil)
+        #expect(ShortPageFault.makeClientResponse(from: ["Items": []]) == nil)
+        #expect(ShortPageFault.makeClientResponse(from: ["LastEvaluatedKey": 1]) == ["LastEvaluatedKey": 1])
         let select: JSONValue = ["NextToken": "n", "LastEvaluatedKey": 1]
-        #expect(ShortPage.response(from: select) == ["NextToken": "n"])
+        #expect(ShortPageFault.makeClientResponse(from: select) == ["NextToken": "n"])
     }
 
     @Test func conflicts() throws {
-        let error = try summary("TransactWriteItems", transaction).conflict(at: [1, 2])
+        let error = try summary("TransactWriteItems", transaction).makeConflictError(at: [1, 2])
         #expect(error.reasons.map(\.code.rawValue) == ["None", "TransactionConflict", "None"])
         let put = try summary("PutItem", "{'TableName': 'shop'}")
-        #expect(put.conflict(at: [0]).kind == .transactionConflict)
+        #expect(put.makeConflictError(at: [0]).kind == .transactionConflict)
     }
 
     @Test func throttles() throws {
         let query = try summary("Query", "{'TableName': 'shop', 'IndexName': 'i'}")
-        let onDemand = query.throttle(at: [0], region: "r", table: nil)
+        let onDemand = query.makeThrottlingError(at: [0], region: "r", table: nil)
         #expect(onDemand.kind == .throttling)
         #expect(onDemand.throttling?.reason == "IndexReadKeyRangeThroughputExceeded")
         #expect(onDemand.throttling?.resource.hasSuffix(":table/shop/index/i") == true)
@@ -85,12 +85,12 @@ import Testing
             "ProvisionedThroughput": ["ReadCapacityUnits": 5],
             "LocalSecondaryIndexes": [["IndexName": "i"]],
         ]
-        let provisioned = query.throttle(at: [0], region: "r", table: table)
+        let provisioned = query.makeThrottlingError(at: [0], region: "r", table: table)
         #expect(provisioned.throttling?.reason == "TableReadProvisionedThroughputExceeded")
-        let named = query.throttle(at: [0], region: "r", table: table, name: "RequestLimitExceeded")
+        let named = query.makeThrottlingError(at: [0], region: "r", table: table, name: "RequestLimitExceeded")
         #expect(named.kind == .requestLimitExceeded)
         let actions = try summary("TransactWriteItems", transaction)
-        let codes = actions.throttle(at: [0], region: "r", table: nil).reasons.map(\.code.rawValue)
+        let codes = actions.makeThrottlingError(at: [0], region: "r", table: nil).reasons.map(\.code.rawValue)
         #expect(codes == ["ThrottlingError", "None", "None"])
     }
 }

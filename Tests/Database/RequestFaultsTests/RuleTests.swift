@@ -2,8 +2,8 @@ import RequestFaults
 import Testing
 
 @Suite("Validating rules") struct RuleTests {
-    private func rejection(_ make: () throws -> EffectRule) -> String {
-        do { _ = try make() } catch { return (error as? EffectRule.Rejection)?.message ?? "" }
+    private func rejection(_ make: () throws -> RequestFaultRule) -> String {
+        do { _ = try make() } catch { return (error as? RequestFaultRule.ValidationError)?.message ?? "" }
         return "accepted"
     }
 
@@ -21,41 +21,41 @@ import Testing
         ("transaction-conflict", "TransactGetItems", "accepted"),
     ])
     func operations(effect: String, operation: String, expected: String) {
-        let message = self.rejection { try EffectRule(effect: effect, operations: [operation]) }
+        let message = self.rejection { try RequestFaultRule(effect: effect, operations: [operation]) }
         #expect(message.contains(expected))
     }
 
     @Test(arguments: RequestEffect.allCases) func noEffectNeedsOptions(effect: RequestEffect) throws
     {
-        #expect(try EffectRule(effect: effect.rawValue).effect == effect)
+        #expect(try RequestFaultRule(effect: effect.rawValue).effect == effect)
     }
 
     @Test func selectorsAndOptions() {
-        let cases: [(String, () throws -> EffectRule)] = [
-            ("selected by an index", { try EffectRule(effect: "lost-response", index: "i") }),
+        let cases: [(String, () throws -> RequestFaultRule)] = [
+            ("selected by an index", { try RequestFaultRule(effect: "lost-response", index: "i") }),
             (
                 "read an index",
-                { try EffectRule(effect: "error", operations: ["PutItem"], index: "i") }
+                { try RequestFaultRule(effect: "error", operations: ["PutItem"], index: "i") }
             ),
             (
                 "contain no key",
-                { try EffectRule(effect: "error", operations: ["Scan"], key: "k=v") }
+                { try RequestFaultRule(effect: "error", operations: ["Scan"], key: "k=v") }
             ),
-            ("selected by a key", { try EffectRule(effect: "expired-iterator", key: "k=v") }),
-            ("NAME=VALUE", { try EffectRule(effect: "error", key: "k") }),
-            ("from 1", { try EffectRule(effect: "error", nth: 0) }),
-            ("at least 1", { try EffectRule(effect: "error", times: 0) }),
-            ("100%", { try EffectRule(effect: "error", sharePpm: 1_000_001) }),
-            ("10 minutes", { try EffectRule(effect: "delay", latencyUs: .max) }),
-            ("no latency", { try EffectRule(effect: "throttle", latencyUs: 1) }),
-            ("no error", { try EffectRule(effect: "stale-read", error: "500") }),
-            ("unknown error", { try EffectRule(effect: "error", error: "Oops") }),
-            ("unknown error", { try EffectRule(effect: "lost-response", error: "Throttling") }),
-            ("unknown error", { try EffectRule(effect: "throttle", error: "500") }),
+            ("selected by a key", { try RequestFaultRule(effect: "expired-iterator", key: "k=v") }),
+            ("NAME=VALUE", { try RequestFaultRule(effect: "error", key: "k") }),
+            ("from 1", { try RequestFaultRule(effect: "error", nth: 0) }),
+            ("at least 1", { try RequestFaultRule(effect: "error", times: 0) }),
+            ("100%", { try RequestFaultRule(effect: "error", sharePpm: 1_000_001) }),
+            ("10 minutes", { try RequestFaultRule(effect: "delay", latencyUs: .max) }),
+            ("no latency", { try RequestFaultRule(effect: "throttle", latencyUs: 1) }),
+            ("no error", { try RequestFaultRule(effect: "stale-read", error: "500") }),
+            ("unknown error", { try RequestFaultRule(effect: "error", error: "Oops") }),
+            ("unknown error", { try RequestFaultRule(effect: "lost-response", error: "Throttling") }),
+            ("unknown error", { try RequestFaultRule(effect: "throttle", error: "500") }),
             (
                 "only for write transactions",
                 {
-                    try EffectRule(
+                    try RequestFaultRule(
                         effect: "error",
                         operations: ["Scan"],
                         error: "TransactionInProgress"
@@ -68,10 +68,10 @@ import Testing
 
     @Test func defaultFailures() throws {
         let internalError = try #require(InjectedErrorResponse.named("500"))
-        #expect(try EffectRule(effect: "lost-response").failure == .error(internalError))
-        #expect(try EffectRule(effect: "late-write").failure == .timeout)
-        #expect(try EffectRule(effect: "refuse").failure == .reset)
-        #expect(try EffectRule(effect: "throttle").failure == nil)
+        #expect(try RequestFaultRule(effect: "lost-response").failure == .error(internalError))
+        #expect(try RequestFaultRule(effect: "late-write").failure == .timeout)
+        #expect(try RequestFaultRule(effect: "refuse").failure == .reset)
+        #expect(try RequestFaultRule(effect: "throttle").failure == nil)
     }
 
     @Test("a stale read needs an eventually consistent read among the selected parts")
@@ -80,7 +80,7 @@ import Testing
             "BatchGetItem",
             "{'RequestItems': {'a': {'Keys': [{}], 'ConsistentRead': true}, 'b': {'Keys': [{}]}}}"
         )
-        let rule = try EffectRule(effect: "stale-read")
+        let rule = try RequestFaultRule(effect: "stale-read")
         #expect(rule.inapplicableReason(for: request, at: [0]) != nil)
         #expect(rule.inapplicableReason(for: request, at: [1]) == nil)
     }

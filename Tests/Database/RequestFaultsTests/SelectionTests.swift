@@ -19,7 +19,7 @@ import Testing
     @Test("the table and the key must match within one part") func onePart() throws {
         let request = try summary("TransactWriteItems", transaction)
         func positions(_ table: String?, _ key: String) throws -> [Int]? {
-            RequestFilter(table: table, key: try KeyPattern(key)).positions(
+            RequestFilter(table: table, key: try KeyPattern(key)).matchingItemPositions(
                 in: request,
                 region: "r"
             )
@@ -56,60 +56,60 @@ import Testing
         let request = try summary(operation, body)
         for (key, expected) in [("pk=7", [0]), ("pk=8", nil), ("sk=*", nil)] {
             let filter = RequestFilter(table: "shop", key: try KeyPattern(key))
-            #expect(filter.positions(in: request, region: "r") == expected)
+            #expect(filter.matchingItemPositions(in: request, region: "r") == expected)
         }
     }
 
     @Test func regionOperationAndIndex() throws {
         let scan = try summary("Scan", "{'TableName': 'shop', 'IndexName': 'by-day'}")
         let filter = RequestFilter(region: "r", operations: ["Query", "Scan"], index: "by-day")
-        #expect(filter.positions(in: scan, region: "r") == [0])
-        #expect(filter.positions(in: scan, region: "other") == nil)
-        #expect(RequestFilter(operations: ["Query"]).positions(in: scan, region: "r") == nil)
-        #expect(RequestFilter(index: "other").positions(in: scan, region: "r") == nil)
+        #expect(filter.matchingItemPositions(in: scan, region: "r") == [0])
+        #expect(filter.matchingItemPositions(in: scan, region: "other") == nil)
+        #expect(RequestFilter(operations: ["Query"]).matchingItemPositions(in: scan, region: "r") == nil)
+        #expect(RequestFilter(index: "other").matchingItemPositions(in: scan, region: "r") == nil)
     }
 
     @Test func requestsWithoutParts() throws {
         let request = try summary("DescribeTable", "{'TableName': 'shop'}")
-        #expect(RequestFilter(table: "shop").positions(in: request, region: "r") == [])
-        #expect(RequestFilter(table: "other").positions(in: request, region: "r") == nil)
+        #expect(RequestFilter(table: "shop").matchingItemPositions(in: request, region: "r") == [])
+        #expect(RequestFilter(table: "other").matchingItemPositions(in: request, region: "r") == nil)
         #expect(
-            RequestFilter(key: try KeyPattern("pk=*")).positions(in: request, region: "r") == nil
+            RequestFilter(key: try KeyPattern("pk=*")).matchingItemPositions(in: request, region: "r") == nil
         )
     }
 
-    private func hits(_ counter: HitCounter, of count: Int = 6) -> [UInt64] {
+    private func hits(_ counter: FaultHitCounter, of count: Int = 6) -> [UInt64] {
         var counter = counter
         return (0..<count).compactMap { _ in
-            let number = counter.match()
+            let number = counter.countAndReserveHit()
             if number != nil { counter.endReservation(isHit: true) }
             return number
         }
     }
 
     @Test func nthAndTimes() {
-        #expect(self.hits(HitCounter()) == [1, 2, 3, 4, 5, 6])
-        #expect(self.hits(HitCounter(nth: 3)) == [3])
-        #expect(self.hits(HitCounter(times: 2)) == [1, 2])
-        #expect(self.hits(HitCounter(nth: 2, times: 3)) == [2, 3, 4])
+        #expect(self.hits(FaultHitCounter()) == [1, 2, 3, 4, 5, 6])
+        #expect(self.hits(FaultHitCounter(nth: 3)) == [3])
+        #expect(self.hits(FaultHitCounter(times: 2)) == [1, 2])
+        #expect(self.hits(FaultHitCounter(nth: 2, times: 3)) == [2, 3, 4])
     }
 
     @Test("a share depends only on the seed") func share() {
-        let hits = self.hits(HitCounter(sharePpm: 250_000, seed: 1), of: 4_000)
+        let hits = self.hits(FaultHitCounter(sharePpm: 250_000, seed: 1), of: 4_000)
         #expect((900...1_100).contains(hits.count))
-        #expect(hits != self.hits(HitCounter(sharePpm: 250_000, seed: 2), of: 4_000))
-        let later = self.hits(HitCounter(nth: 50, times: 5, sharePpm: 250_000, seed: 1), of: 200)
+        #expect(hits != self.hits(FaultHitCounter(sharePpm: 250_000, seed: 2), of: 4_000))
+        let later = self.hits(FaultHitCounter(nth: 50, times: 5, sharePpm: 250_000, seed: 1), of: 200)
         #expect(later == Array(hits.drop { $0 < 50 }.prefix(5)))
-        #expect(self.hits(HitCounter(sharePpm: 0)).isEmpty)
+        #expect(self.hits(FaultHitCounter(sharePpm: 0)).isEmpty)
     }
 
     @Test("a reservation blocks its hit until it is returned") func reservations() {
-        var counter = HitCounter(nth: 1)
-        var numbers = [counter.match(isAvailable: false), counter.match(), counter.match()]
+        var counter = FaultHitCounter(nth: 1)
+        var numbers = [counter.countAndReserveHit(isAvailable: false), counter.countAndReserveHit(), counter.countAndReserveHit()]
         counter.endReservation(isHit: false)
-        numbers.append(counter.match())
+        numbers.append(counter.countAndReserveHit())
         counter.endReservation(isHit: true)
-        numbers.append(counter.match())
+        numbers.append(counter.countAndReserveHit())
         #expect(numbers == [nil, 2, nil, 4, nil])
         #expect((counter.matched, counter.hits) == (5, 1))
     }

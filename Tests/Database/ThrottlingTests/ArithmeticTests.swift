@@ -5,16 +5,16 @@ import Throttling
 @Suite("The service's arithmetic") struct ArithmeticTests {
     /// One client of a new table of four partitions, which asks for single units at an even pace.
     private struct Client {
-        let account: CapacityAccount
+        let account: CapacityLimiter
         var now = Instant.zero
         var causes: Set<ThrottleCause> = []
         private var random = SplitMix64(seed: 1)
 
-        init(_ mode: CapacityTerms.Mode, _ use: CapacityUse = .write, warm: UInt64 = 0) {
-            self.account = CapacityAccount(
+        init(_ mode: ConfiguredCapacity.Mode, _ use: CapacityKind = .write, warm: UInt64 = 0) {
+            self.account = CapacityLimiter(
                 TableID(1),
                 use,
-                CapacityTerms(mode, warm: warm, partitions: 4),
+                ConfiguredCapacity(mode, warm: warm, partitions: 4),
                 now: .zero
             )
         }
@@ -29,8 +29,8 @@ import Throttling
                 for step in 0..<count {
                     let now = self.now + .seconds(step) / count
                     let token = isHot ? 7 : self.random.next()
-                    let place = CapacityAccount.KeyLocation(PartitionID(token >> 62), token: token)
-                    if let rejection = self.account.rejection(at: place, now: now) {
+                    let place = CapacityLimiter.KeyLocation(PartitionID(token >> 62), token: token)
+                    if let rejection = self.account.findExhaustedBucket(at: place, now: now) {
                         self.causes.insert(rejection.cause)
                         continue
                     }
@@ -74,9 +74,9 @@ import Throttling
 
     @Test(
         "a key has what one partition has",
-        arguments: [(.write, 1_000), (.read, 3_000)] as [(CapacityUse, Int)]
+        arguments: [(.write, 1_000), (.read, 3_000)] as [(CapacityKind, Int)]
     )
-    func hotKey(use: CapacityUse, limit: Int) {
+    func hotKey(use: CapacityKind, limit: Int) {
         var client = Client(.provisioned(10_000), use)
         _ = client.ask(6_000, seconds: 2, isHot: true)
         #expect(abs(client.ask(6_000, seconds: 5, isHot: true) - 5 * limit) <= 1)
@@ -110,10 +110,10 @@ import Throttling
     }
 
     @Test("a large request is admitted, and paid for afterwards") func debt() {
-        var bucket = TokenBucket(.keyRange(.write), now: .zero)
+        var bucket = TokenBucket(.perPartition(.write), now: .zero)
         bucket.spend(microunits: 3_000_000_000, now: .zero)
         #expect(bucket.opensAt == .zero + .seconds(2) + 1_000)
-        #expect(!bucket.admits(at: .zero + .seconds(2)) && bucket.admits(at: bucket.opensAt))
+        #expect(!bucket.hasTokens(at: .zero + .seconds(2)) && bucket.hasTokens(at: bucket.opensAt))
         bucket.spend(microunits: 1 << 60, now: .zero)
         #expect(bucket.opensAt == .zero + .seconds(300) + 1_000)
     }

@@ -24,7 +24,7 @@ struct CipherTests {
     ) throws -> [UInt8]? {
         try sealed.withUnsafeBytes { sealed in
             try Array(place.utf8).withUnsafeBytes {
-                try cipher.open(sealed, at: $0, partition: partition)
+                try cipher.decrypt(sealed, at: $0, partition: partition)
             }
         }
     }
@@ -36,7 +36,7 @@ struct CipherTests {
         )
         let cipher = try #require(try FileCipher(header: header, self.keys))
         let hidden = Self.bytes(hex: "92846c13226a92003bbb3af379f8076c4c67d29d211bba3f37ee13")
-        #expect(cipher.applied(to: hidden, at: 0) == Array("what lies behind the header".utf8))
+        #expect(cipher.applyingKeystream(to: hidden, at: 0) == Array("what lies behind the header".utf8))
         let sealed = Self.bytes(
             hex: "77a0623c000102030405060708090a0bfd87c473da392314807ec8104d23179c90379ff43970db"
         )
@@ -48,11 +48,11 @@ struct CipherTests {
     func parts() {
         let cipher = FileCipher(self.keys)
         let text = [UInt8](0..<70)
-        let hidden = cipher.applied(to: text, at: 0)
+        let hidden = cipher.applyingKeystream(to: text, at: 0)
         for start in text.indices {
-            #expect(cipher.applied(to: Array(hidden[start...]), at: start) == Array(text[start...]))
+            #expect(cipher.applyingKeystream(to: Array(hidden[start...]), at: start) == Array(text[start...]))
         }
-        #expect(FileCipher(self.keys).applied(to: text, at: 0) != hidden)
+        #expect(FileCipher(self.keys).applyingKeystream(to: text, at: 0) != hidden)
     }
 
     @Test("a rotten header is damage, and a key that is missing is not")
@@ -72,19 +72,19 @@ struct CipherTests {
     func places(length: Int) throws {
         let cipher = ValueCipher(self.keys)
         let value = [UInt8](repeating: 5, count: length)
-        let sealed = cipher.seal(value, at: Array("place".utf8), partition: 7)
+        let sealed = cipher.encrypt(value, at: Array("place".utf8), partition: 7)
         #expect(try Self.open(sealed, cipher) == value)
         #expect(try Self.open(sealed, cipher, at: "other") == nil)
         #expect(try Self.open(sealed, cipher, partition: 8) == nil)
         #expect(try Self.open(sealed, ValueCipher(self.keys)) == nil)
         #expect(try Self.open(sealed, ValueCipher(self.keys, salt: cipher.salt)) == value)
-        #expect(cipher.seal(value, at: Array("place".utf8), partition: 7) != sealed)
+        #expect(cipher.encrypt(value, at: Array("place".utf8), partition: 7) != sealed)
     }
 
     @Test("a value that was changed or cut does not open")
     func tampering() throws {
         let cipher = ValueCipher(self.keys)
-        let sealed = cipher.seal([1, 2, 3], at: Array("place".utf8), partition: 7)
+        let sealed = cipher.encrypt([1, 2, 3], at: Array("place".utf8), partition: 7)
         for index in sealed.indices {
             var changed = sealed
             changed[index] ^= 1
@@ -97,10 +97,10 @@ struct CipherTests {
     @Test("after a rotation new values need the new key, and old ones still open")
     func rotation() throws {
         let cipher = ValueCipher(self.keys)
-        let old = cipher.seal([1], at: Array("place".utf8), partition: 7)
+        let old = cipher.encrypt([1], at: Array("place".utf8), partition: 7)
         try Keychain.addKey(to: self.file.path)
-        self.keys.refresh()
-        let new = cipher.seal([2], at: Array("place".utf8), partition: 7)
+        self.keys.reloadKeys()
+        let new = cipher.encrypt([2], at: Array("place".utf8), partition: 7)
         #expect(try [Self.open(old, cipher), Self.open(new, cipher)] == [[1], [2]])
         let before = KeyFile()
         let thief = ValueCipher(try Keychain(path: before.path), salt: cipher.salt)
@@ -111,7 +111,7 @@ struct CipherTests {
     @Test("more partitions than it keeps keys for")
     func manyPartitions() throws {
         let cipher = ValueCipher(self.keys)
-        let sealed = (0..<1_100).map { cipher.seal([9], at: Array("place".utf8), partition: $0) }
+        let sealed = (0..<1_100).map { cipher.encrypt([9], at: Array("place".utf8), partition: $0) }
         for (partition, value) in sealed.enumerated() {
             #expect(try Self.open(value, cipher, partition: UInt64(partition)) == [9])
         }

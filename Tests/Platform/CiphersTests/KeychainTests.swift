@@ -12,8 +12,8 @@ struct KeychainTests {
         try Keychain.addKey(to: file.path)
         let second = try Keychain(path: file.path).current.id
         #expect(second != first && keys.current.id == first)
-        #expect(try keys.key(second).id == second)
-        #expect(try keys.key(first).id == first && keys.current.id == second)
+        #expect(try keys.key(withID: second).id == second)
+        #expect(try keys.key(withID: first).id == first && keys.current.id == second)
     }
 
     @Test("a key is not forgotten when its file is damaged, or loses it")
@@ -23,8 +23,8 @@ struct KeychainTests {
         let first = keys.current.id
         for text in ["rubbish", String(repeating: "b", count: 64)] {
             file.write(text)
-            keys.refresh()
-            #expect(try keys.key(first).id == first)
+            keys.reloadKeys()
+            #expect(try keys.key(withID: first).id == first)
         }
     }
 

@@ -9,12 +9,12 @@ private final class StoppedCluster {
     let directory: ClusterDirectory
     let membership: ClusterMembership
     /// By region: names of tables, each with the regions that it is in.
-    var tables: [String: [DataReader.Table]] = [:]
+    var tables: [String: [OfflineNodeReader.Table]] = [:]
 
     init(_ file: String, cluster: String = "c") throws {
         self.directory = ClusterDirectory(path: "/tmp/atoll-admission-\(UUID().uuidString)")
         var membership = ClusterMembership(bootstrapping: try Self.topology(file), cluster: cluster)
-        for region in membership.regions { membership.markEstablished(region.name) }
+        for region in membership.regions { membership.markRegionBootstrapped(region.name) }
         self.membership = membership
         for node in membership.nodes { try self.write("x", self.path(node.name) + "/identity") }
         try self.write(membership.text, self.directory.membershipFile)
@@ -52,7 +52,7 @@ private final class StoppedCluster {
             in: self.directory,
             isFresh: isFresh,
             renewed: renewed,
-            DataReader(
+            OfflineNodeReader(
                 membership: { paths[$0] == nil ? nil : membership },
                 catalog: { path, _ in
                     let region = membership.regions[paths[path]!.rank].name
@@ -77,7 +77,7 @@ private final class StoppedCluster {
 
 @Suite("Which topologies a cluster's data go on under") struct AdmissionTests {
     private static let file = "regions: [us, eu, ap]"
-    private static let music = DataReader.Table(name: "music", regions: ["us", "eu"])
+    private static let music = OfflineNodeReader.Table(name: "music", regions: ["us", "eu"])
 
     @Test("another order, more regions and other partitions are welcome")
     func admitted() throws {
@@ -86,7 +86,7 @@ private final class StoppedCluster {
         let same = try cluster.admit("regions: [ap, us, eu]\npartitions-per-table: 9")
         #expect(same.membership == cluster.membership && !same.startsFresh && same.discarded == [])
         let more = try cluster.admit("regions: [sa, ap, us, eu]")
-        #expect(more.joining == ["sa"] && more.membership.rank(of: "sa") == 3)
+        #expect(more.joining == ["sa"] && more.membership.rank(ofRegion: "sa") == 3)
     }
 
     @Test("what would lose data is refused, every reason at once, with ways out")
@@ -117,7 +117,7 @@ private final class StoppedCluster {
         let again = try cluster.admit("regions: [{name: us, nodes: 4}, eu, ap]", renewed: ["us"])
         #expect(again.membership.regionNames == ["us#0", "eu", "ap", "us"] && !again.startsFresh)
         #expect(again.joining == ["us"] && again.discarded == ["us-a", "us-b", "us-c"])
-        #expect(!again.membership.isEstablished("us") && again.membership.isEstablished("eu"))
+        #expect(!again.membership.isRegionBootstrapped("us") && again.membership.isRegionBootstrapped("eu"))
         #expect(throws: ClusterError.self) { try cluster.admit(Self.file, renewed: ["su"]) }
     }
 
@@ -131,7 +131,7 @@ private final class StoppedCluster {
         let changed = try cluster.admit("regions: [us, {name: ap, nodes: 4}, eu]")
         #expect(changed.membership.regionNames == ["us", "eu", "ap#2", "ap"])
         #expect(changed.discarded == ["ap-a", "ap-b", "ap-c"])
-        #expect(!changed.membership.isEstablished("ap") && changed.membership.isEstablished("us"))
+        #expect(!changed.membership.isRegionBootstrapped("ap") && changed.membership.isRegionBootstrapped("us"))
     }
 
     @Test("without tables, or when asked to, everything begins anew")

@@ -15,7 +15,7 @@ struct ClockGaugeTests {
         func ahead(at now: UInt64) -> Int64 { Int64(now / 10_000) - 2_000_000_000 }
         var (gauge, now) = (ClockOffsetEstimator(), Nanoseconds.seconds(10))
         for _ in 0..<200 {
-            let (there, back) = (random.below(80_000_000), random.below(5_000_000))
+            let (there, back) = (random.next(below: 80_000_000), random.next(below: 5_000_000))
             let reading = UInt64(Int64(now + there) + ahead(at: now + there))
             now += there + back
             gauge.addReading(reading, own: now, roundTrip: there + back, now: now)

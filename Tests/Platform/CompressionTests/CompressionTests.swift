@@ -19,16 +19,16 @@ struct CompressionTests {
     func roundTrip(count: Int) throws {
         let body = self.sample(count, seed: UInt64(count))
         let packed = try #require(Deflater.compress(body, as: .gzip))
-        #expect(try Inflater.gzip(packed[...], limit: Self.limit) == body)
+        #expect(try Inflater.decompressGzip(packed[...], limit: Self.limit) == body)
     }
 
     @Test("what HTTP calls deflate comes back, too") func deflate() throws {
         let body = self.sample(70_000, seed: 3)
         let packed = try #require(Deflater.compress(body, as: .deflate))
-        #expect(try Inflater.deflate(packed[...], limit: Self.limit) == body)
+        #expect(try Inflater.decompressZlib(packed[...], limit: Self.limit) == body)
         for wrong in [packed.dropLast(), packed.dropFirst(), Array("{}".utf8)[...]] {
             #expect(throws: CompressionError.malformed) {
-                try Inflater.deflate(wrong, limit: Self.limit)
+                try Inflater.decompressZlib(wrong, limit: Self.limit)
             }
         }
     }
@@ -38,17 +38,17 @@ struct CompressionTests {
         let one = try #require(Deflater.compress(Array("{\"Table".utf8), as: .gzip))
         let two = try #require(Deflater.compress(Array("Name\":1}".utf8), as: .gzip))
         let whole = Array("{\"TableName\":1}".utf8)
-        #expect(try Inflater.gzip((one + two)[...], limit: 100) == whole)
-        #expect(try Inflater.gzip((one + two + Array("junk".utf8))[...], limit: 100) == whole)
-        #expect(try Inflater.gzip(([1, 2] + one)[2...], limit: 100) == Array("{\"Table".utf8))
+        #expect(try Inflater.decompressGzip((one + two)[...], limit: 100) == whole)
+        #expect(try Inflater.decompressGzip((one + two + Array("junk".utf8))[...], limit: 100) == whole)
+        #expect(try Inflater.decompressGzip(([1, 2] + one)[2...], limit: 100) == Array("{\"Table".utf8))
     }
 
     @Test("members are counted, also those that hold nothing") func manyMembers() throws {
         let empty = try #require(Deflater.compress([], as: .gzip))
         let most = Array(repeatElement(empty, count: Inflater.membersMax).joined())
-        #expect(try Inflater.gzip(most[...], limit: 100) == [])
+        #expect(try Inflater.decompressGzip(most[...], limit: 100) == [])
         #expect(throws: CompressionError.tooLarge) {
-            try Inflater.gzip((most + empty)[...], limit: 100)
+            try Inflater.decompressGzip((most + empty)[...], limit: 100)
         }
     }
 
@@ -58,7 +58,7 @@ struct CompressionTests {
         for index in body.indices {
             let one = try #require(Deflater.compress(Array(body[..<index]), as: .gzip))
             let two = try #require(Deflater.compress(Array(body[index...]), as: .gzip))
-            #expect(try Inflater.gzip((one + two)[...], limit: Self.limit) == body)
+            #expect(try Inflater.decompressGzip((one + two)[...], limit: Self.limit) == body)
         }
     }
 
@@ -68,11 +68,11 @@ struct CompressionTests {
         let packed = try #require(Deflater.compress(body, as: .gzip))
         for end in 0..<packed.count {
             #expect(throws: CompressionError.malformed) {
-                try Inflater.gzip(packed[..<end], limit: Self.limit)
+                try Inflater.decompressGzip(packed[..<end], limit: Self.limit)
             }
         }
         #expect(throws: CompressionError.malformed) {
-            try Inflater.gzip(Array("{}".utf8)[...], limit: 100)
+            try Inflater.decompressGzip(Array("{}".utf8)[...], limit: 100)
         }
     }
 
@@ -85,7 +85,7 @@ struct CompressionTests {
             var damaged = packed
             damaged[index] ^= 0x55
             do throws(CompressionError) {
-                let out = try Inflater.gzip(damaged[...], limit: Self.limit)
+                let out = try Inflater.decompressGzip(damaged[...], limit: Self.limit)
                 // The header's fields and a few bits of the codes have no effect.
                 #expect(out == body)
             } catch {
@@ -102,7 +102,7 @@ struct CompressionTests {
         )
         #expect(packed.count < 10_000)
         #expect(throws: CompressionError.tooLarge) {
-            try Inflater.gzip(packed[...], limit: 1 << 16)
+            try Inflater.decompressGzip(packed[...], limit: 1 << 16)
         }
     }
 }
@@ -132,6 +132,6 @@ struct AcceptEncodingTests {
     @Test("examples", arguments: examples)
     func prefers(value: String, encoding: ContentEncoding?) {
         let bytes = Array(value.utf8)
-        #expect(ContentEncoding.preferred(bytes, 0..<bytes.count) == encoding)
+        #expect(ContentEncoding.negotiate(bytes, acceptEncoding: 0..<bytes.count) == encoding)
     }
 }

@@ -16,7 +16,7 @@ import Testing
         var count = 0
         for piece in pieces {
             stream.append(piece)
-            while let out = try stream.next() {
+            while let out = try stream.nextChunk() {
                 #expect(out.count <= Decompressor.pieceBytesMax)
                 #expect(out.first == 0x78 && out.last == 0x78)
                 count += out.count

@@ -19,7 +19,7 @@ import Testing
             return array.indices.flatMap { self.leaves(array[$0], at: "\(path)[\($0)]") }
         }
         let share = path.hasSuffix(".share") ? json.numberText.flatMap(Double.init) : nil
-        return ["\(path) = \(share?.description ?? json.pretty())"]
+        return ["\(path) = \(share?.description ?? json.prettyPrinted())"]
     }
 
     @Test func responsesDecodeWithoutLoss() throws {
@@ -48,7 +48,7 @@ import Testing
             "supervisor": "s", "shape": "1f", "sequence": 3, "wish": "frozen", "deed": "erase",
             "keys": ["savedAtNs": 9, "regions": []],
         ]
-        let request = try AgentAPI.order.decode(path: "/agent", query: [], body: order.serialized())
+        let request = try AgentAPI.order.decodeRequest(path: "/agent", query: [], body: order.serialized())
         #expect(request.keys?.savedAt == 9 && JSONValue(encoding: request) == order)
         var json: JSONValue = [
             "shape": "1f", "file": "2e", "keysAtNs": 0, "disk": "d", "process": "p", "pid": 7,

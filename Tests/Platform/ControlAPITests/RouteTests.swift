@@ -16,29 +16,29 @@ import Testing
 
     private func error(in body: String) -> APIError? {
         #expect(throws: APIError.self) {
-            try self.post.decode(path: "/tables", query: [], body: Array(body.utf8))
+            try self.post.decodeRequest(path: "/tables", query: [], body: Array(body.utf8))
         }
     }
 
     @Test func getCarriesMembersInPathAndQuery() throws {
         let filter = Filter { ($0.name, $0.limit, $0.verbose, $0.prefix) = ("t", 5, true, "1&2") }
-        let (target, body) = self.get.encode(filter)
+        let (target, body) = self.get.encodeRequest(filter)
         #expect(target == "/tables/t?limit=5&verbose=1&prefix=1%262" && body == nil)
-        #expect(self.get.matches(.get, "/tables/t") && !self.get.matches(.post, "/tables/t"))
-        let query = PercentCoding.parameters(in: Array(target.utf8.drop { $0 != 63 })[1...])
-        #expect(try self.get.decode(path: "/tables/t", query: query, body: []) == filter)
+        #expect(self.get.matches(method: .get, path: "/tables/t") && !self.get.matches(method: .post, path: "/tables/t"))
+        let query = PercentCoding.parseQueryParameters(in: Array(target.utf8.drop { $0 != 63 })[1...])
+        #expect(try self.get.decodeRequest(path: "/tables/t", query: query, body: []) == filter)
     }
 
     @Test func postCarriesMembersInItsBody() throws {
         let filter = Filter { ($0.name, $0.limit) = ("t", 5) }
-        #expect(self.post.encode(filter).body == ["name": "t", "limit": 5])
+        #expect(self.post.encodeRequest(filter).body == ["name": "t", "limit": 5])
         let later = Array(#"{"name": "t", "limit": 5, "addedLater": 1}"#.utf8)
-        #expect(try self.post.decode(path: "/tables", query: [], body: later) == filter)
+        #expect(try self.post.decodeRequest(path: "/tables", query: [], body: later) == filter)
     }
 
     @Test func anotherKindsOptionIsNoTypo() throws {
         let body = Array(#"{"kind": "freeze", "target": "a", "force": false}"#.utf8)
-        let request = try SupervisorAPI.injectFault.decode(
+        let request = try SupervisorAPI.injectFault.decodeRequest(
             path: "/v1/faults",
             query: [],
             body: body
@@ -53,7 +53,7 @@ import Testing
         #expect(self.error(in: "{}")?.message == #""name" is missing"#)
         #expect(self.error(in: "[")?.status == 400)
         #expect(throws: APIError(400, #""verbose" must be true or false"#)) {
-            try self.get.decode(path: "/tables/t", query: [("verbose", "maybe")], body: [])
+            try self.get.decodeRequest(path: "/tables/t", query: [("verbose", "maybe")], body: [])
         }
     }
 
@@ -64,7 +64,7 @@ import Testing
             statuses.append(status)
         }
         for route in [self.get, self.post, self.post] { routes.serve(route) { _ in .init() } }
-        routes.finish()
+        routes.rejectIfUnmatched()
         #expect(statuses == [status])
     }
 

@@ -22,7 +22,7 @@ import Testing
         if let members = json.members {
             return Set(members.flatMap { self.leaves($0.value, at: "\(path).\($0.name)") })
         }
-        guard let array = json.array, !array.isEmpty else { return ["\(path) = \(json.pretty())"] }
+        guard let array = json.array, !array.isEmpty else { return ["\(path) = \(json.prettyPrinted())"] }
         return Set(array.indices.flatMap { self.leaves(array[$0], at: "\(path)[\($0)]") })
     }
 

@@ -36,7 +36,7 @@ import Testing
             return array.indices.flatMap { self.leaves(array[$0], at: "\(path)[\($0)]") }
         }
         let fraction = json.numberText.flatMap { $0.contains(".") ? Double($0) : nil }
-        return json == .null ? [] : ["\(path) = \(fraction?.description ?? json.pretty())"]
+        return json == .null ? [] : ["\(path) = \(fraction?.description ?? json.prettyPrinted())"]
     }
 
     @Test func responsesOfEarlierBinariesDecodeWithoutLoss() throws {

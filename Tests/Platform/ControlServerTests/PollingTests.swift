@@ -62,9 +62,9 @@ private final class ScriptedServer {
     func send(_ route: Route<NoParameters, Count>, count: Int = 1, timeout: UInt64 = minute) async
         -> [Result<Int?, HTTPFailure>]
     {
-        let request = route.request(port: self.server.port, timeoutMilliseconds: timeout)
+        let request = route.makeRequest(port: self.server.port, timeoutMilliseconds: timeout)
         let results = await self.http.sendAll(Array(repeating: request, count: count))
-        return results.map { result in result.map { _ in route.response(result)?.value } }
+        return results.map { result in result.map { _ in route.decodeResponse(result)?.value } }
     }
 }
 
@@ -122,7 +122,7 @@ private final class ScriptedServer {
         try Fixture.run { test in
             test.server.script = [.respond, .hang]
             _ = await test.send(read)
-            MainLoop.start { _ = await test.send(read) }
+            MainLoop.startTask { _ = await test.send(read) }
             while test.server.requests < 2 { await test.loop.sleep(milliseconds: 1) }
             #expect(await test.send(read) == [.success(2)])
         }
@@ -140,20 +140,20 @@ private final class ScriptedServer {
         var cache = ResponseCache(read)
         let values = [(200, "1"), (200, "1"), (500, "1"), (200, "2"), (200, "x"), (200, "2")].map {
             let response = HTTPClientResponse(status: $0, body: Array(#"{"value":\#($1)}"#.utf8), elapsed: 0)
-            return cache.response(.success(response), port: 1)?.value
+            return cache.decodeResponse(.success(response), port: 1)?.value
         }
         #expect(values == [1, 1, nil, 2, nil, 2])
-        #expect(cache.response(.failure(.timedOut), port: 1) == nil)
+        #expect(cache.decodeResponse(.failure(.timedOut), port: 1) == nil)
     }
 
     @Test func aSleeperMissesNoWakeUp() throws {
         try MainLoop.run { loop in
-            let sleeper = Sleeper(loop)
+            let sleeper = InterruptibleSleep(loop)
             var (isWoken, hasTimedOut) = (false, false)
-            loop.timer(afterNanoseconds: minute * 1_000_000) { hasTimedOut = true }
+            loop.startTimer(afterNanoseconds: minute * 1_000_000) { hasTimedOut = true }
             sleeper.wake()
             await sleeper.sleep(milliseconds: 2 * minute)
-            loop.timer(afterNanoseconds: 0) {
+            loop.startTimer(afterNanoseconds: 0) {
                 isWoken = true
                 sleeper.wake()
             }

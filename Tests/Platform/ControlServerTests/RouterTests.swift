@@ -29,12 +29,12 @@ private struct Report: Message {
     ) throws -> ControlResponse {
         let response = try MainLoop.run { _ -> ControlResponse? in
             var router = Router()
-            router.addDescription()
+            router.addDocumentationRoutes()
             router.add(Route<Query, Report>(.get, "/v1/rows/{id}", "Reads.")) { _, _ in Report() }
             router.add(SupervisorAPI.injectFault) { _, _ in FaultStatus() }
             router.add(SupervisorAPI.healAll) { _, _ in HealReport() }
             router.allowRemote(SupervisorAPI.injectFault)
-            router.addRaw(Route<NoParameters, String>(.post, "/v1/internal", "")) { _ in
+            router.addRawRoute(Route<NoParameters, String>(.post, "/v1/internal", "")) { _ in
                 .control(ControlResponse(200, [:]))
             }
             let request = ControlRequest(method, path, body: Array(body.utf8), isRemote: isRemote)

@@ -15,7 +15,7 @@ import Testing
     }
 
     private func json(_ film: ClusterTimeline, last: UInt64 = .max) throws -> JSONValue {
-        try JSONValue(parsing: film.bytes(last: last))
+        try JSONValue(parsing: film.serialized(last: last))
     }
 
     private func list(
@@ -38,7 +38,7 @@ import Testing
         var way = TimelineSample.RegionLink()
         way.behind = "≥12"
         (moment.regions, moment.links) = ([.init(), .init()], [way, .init()])
-        film.append(moment)
+        film.appendSample(moment)
         let told = try #require(try self.list("moments", film).first)
         #expect(told["writes"] == [.null, .null] && told["behind"] == ["≥12", .null])
         #expect(told["conflicts"] == .null)
@@ -47,15 +47,15 @@ import Testing
     @Test("the last part has its moments, its events, and every fault that reaches into it")
     func lastPart() throws {
         var film = self.film()
-        for second in 1...60 { film.append(TimelineSample(at: UInt64(second) * 1_000_000)) }
+        for second in 1...60 { film.appendSample(TimelineSample(at: UInt64(second) * 1_000_000)) }
         for (id, to) in [("f1", 20_000_000), ("f2", 55_000_000), ("f3", nil)] as [(String, UInt64?)]
         {
-            var fault = FaultBand(id: id, kind: "kill", title: id, from: 1, state: .inForce)
+            var fault = TimelineFault(id: id, kind: "kill", title: id, from: 1, state: .inForce)
             fault.to = to
-            film.upsert(fault)
+            film.upsertFault(fault)
         }
-        film.add(TimelineEvent(at: 52_000_000, .note, "late"))
-        film.add(TimelineEvent(at: 3_000_000, .note, "early"))
+        film.addEvent(TimelineEvent(at: 52_000_000, .note, "late"))
+        film.addEvent(TimelineEvent(at: 3_000_000, .note, "early"))
         let last: UInt64 = 10_000_000
         #expect(try self.list("moments", film, last: last).count == 11)
         #expect(try self.list("faults", film, last: last).map { $0["id"]?.string } == ["f2", "f3"])
@@ -68,11 +68,11 @@ import Testing
         var limits = TimelineLimits()
         (limits.samplesMax, limits.eventsMax, limits.faultsMax) = (100, 10, 5)
         var film = self.film(limits)
-        film.upsert(FaultBand(id: "f0", kind: "kill", title: "", from: 0, state: .inForce))
+        film.upsertFault(TimelineFault(id: "f0", kind: "kill", title: "", from: 0, state: .inForce))
         for second in 1...1_000 {
-            film.append(TimelineSample(at: UInt64(second)))
-            film.add(TimelineEvent(at: UInt64(second), .note, "\(second)"))
-            var fault = FaultBand(
+            film.appendSample(TimelineSample(at: UInt64(second)))
+            film.addEvent(TimelineEvent(at: UInt64(second), .note, "\(second)"))
+            var fault = TimelineFault(
                 id: "f\(second)",
                 kind: "kill",
                 title: "",
@@ -80,7 +80,7 @@ import Testing
                 state: .healed
             )
             fault.to = UInt64(second)
-            film.upsert(fault)
+            film.upsertFault(fault)
             #expect(film.events.count <= 10 && film.faults.count <= 5)
         }
         #expect(film.faults.first?.id == "f0")
@@ -92,9 +92,9 @@ import Testing
         var limits = TimelineLimits()
         limits.eventsMax = 10
         var film = self.film(limits)
-        film.add(TimelineEvent(at: 1, .fault, "cut"))
-        for time in 2...100 { film.add(TimelineEvent(at: UInt64(time), .conflict, "\(time)")) }
-        film.add(TimelineEvent(at: 101, .heal, "healed"))
+        film.addEvent(TimelineEvent(at: 1, .fault, "cut"))
+        for time in 2...100 { film.addEvent(TimelineEvent(at: UInt64(time), .conflict, "\(time)")) }
+        film.addEvent(TimelineEvent(at: 101, .heal, "healed"))
         #expect(film.events.map(\.at) == [1] + (93...101))
         #expect(film.events.filter { $0.kind == .conflict }.map(\.count).reduce(0, +) == 99)
     }
@@ -102,10 +102,10 @@ import Testing
     @Test("a fault that was told the same again is no news")
     func news() {
         var film = self.film()
-        var fault = FaultBand(id: "f1", kind: "kill", title: "", from: 0, state: .measuring)
-        let first = [film.upsert(fault), film.upsert(fault)]
+        var fault = TimelineFault(id: "f1", kind: "kill", title: "", from: 0, state: .measuring)
+        let first = [film.upsertFault(fault), film.upsertFault(fault)]
         fault.state = .inForce
-        let second = [film.upsert(fault), film.upsert(fault)]
+        let second = [film.upsertFault(fault), film.upsertFault(fault)]
         #expect(first == [true, false] && second == [true, false])
         #expect(film.faults == [fault])
     }

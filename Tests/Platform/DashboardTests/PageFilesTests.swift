@@ -39,13 +39,13 @@ import Testing
     @Test("nothing in a film can end the script that holds it")
     func saved() {
         let page = String(
-            decoding: DashboardAssets.standalonePage(Array(#"{"title":"</script><b>"}"#.utf8)),
+            decoding: DashboardAssets.makeStandalonePage(Array(#"{"title":"</script><b>"}"#.utf8)),
             as: UTF8.self
         )
         #expect(page.contains(#"{"title":"\u003c/script>\u003cb>"}"#))
         #expect(!page.contains("ATOLL_HEAD"))
         // A mark that joins what follows it: together they are one Character.
-        let hidden = DashboardAssets.standalonePage(Array("\"\u{600}</script>\"".utf8))
+        let hidden = DashboardAssets.makeStandalonePage(Array("\"\u{600}</script>\"".utf8))
         #expect(Data(hidden).range(of: Data("\u{600}</script>".utf8)) == nil)
     }
 }

@@ -53,7 +53,7 @@ struct ConnectionTests {
                 loop.stop()
             }
             for _ in 0..<100 { client.write([1, 2, 3]) }
-            client.append { $0.append(4) }
+            client.appendOutput { $0.append(4) }
             #expect(client.pendingBytes == 301)
         }
         run(loop)
@@ -75,7 +75,7 @@ struct ConnectionTests {
             }
             client.onDrain = { drained += 1 }
             for _ in 0..<count { client.write(message) }
-            loop.timer(afterNanoseconds: 20_000_000) {
+            loop.startTimer(afterNanoseconds: 20_000_000) {
                 #expect(client.pendingBytes > 0)
                 #expect(client.pendingBytes < count * message.count)
                 #expect(received.isEmpty)
@@ -146,7 +146,7 @@ struct ConnectionTests {
             client.outboundBytesMax = 1 << 18
             client.onClose = { reason in
                 reasons.append(reason)
-                loop.timer(afterNanoseconds: 2_000_000) { loop.stop() }
+                loop.startTimer(afterNanoseconds: 2_000_000) { loop.stop() }
             }
             let message = patterned(1 << 15)
             for _ in 0..<100 { client.write(message) }
@@ -269,7 +269,7 @@ struct ConnectionTests {
         let port = listener.port
         listener.close()
         var failure: LoopError?
-        loop.timer(afterNanoseconds: 1_000_000) {
+        loop.startTimer(afterNanoseconds: 1_000_000) {
             loop.connect(port: port) { result in
                 if case .failure(let error) = result { failure = error }
                 loop.stop()
@@ -290,7 +290,7 @@ struct ConnectionTests {
         let text = failure?.description ?? ""
         #expect(failure?.code == -EADDRINUSE)
         #expect(text.contains("port \(listener.port) is in use by process"), "\(text)")
-        let holder = portHolder(listener.port)
+        let holder = findListeningProcess(port: listener.port)
         // A long command is cut.
         let told = holder.map { "process \($0.pid): \($0.command.prefix(60))" }
         #expect(told.map(text.contains) == true, "\(text)")
@@ -363,7 +363,7 @@ struct ConnectionTests {
         #expect(try client.receive(timeoutMilliseconds: 5_000) == [])
         let port = listener.port
         listener.close()
-        loop.timer(afterNanoseconds: 0) { loop.stop() }
+        loop.startTimer(afterNanoseconds: 0) { loop.stop() }
         run(loop)
         let rejection = #expect(throws: LoopError.self) {
             try BlockingSocket(port: port, timeoutMilliseconds: 5_000)

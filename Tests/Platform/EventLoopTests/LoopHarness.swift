@@ -3,7 +3,7 @@ import Testing
 
 /// Runs a loop until the test stops it; a test that hangs fails instead.
 func run(_ loop: EventLoop, seconds: UInt64 = 20) {
-    let guardTimer = loop.timer(afterNanoseconds: seconds * 1_000_000_000) {
+    let guardTimer = loop.startTimer(afterNanoseconds: seconds * 1_000_000_000) {
         Issue.record("the loop was still running after \(seconds) s")
         loop.stop()
     }

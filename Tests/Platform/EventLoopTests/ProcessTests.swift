@@ -72,7 +72,7 @@ struct ProcessTests {
             try loop.spawn(.init("/nowhere/program", [])) { _, _ in Issue.record("it exited") }
         }
         #expect(failure?.description.contains("/nowhere/program") == true)
-        loop.timer(afterNanoseconds: 0) { loop.stop() }
+        loop.startTimer(afterNanoseconds: 0) { loop.stop() }
         run(loop)
     }
 
@@ -85,8 +85,8 @@ struct ProcessTests {
             close(ends[0])
             let loop = try EventLoop()
             try loop.dieWithParent { exit(7) }
-            loop.timer(afterNanoseconds: 1_000_000) { close(ends[1]) }
-            loop.timer(afterNanoseconds: 20_000_000_000) { exit(1) }
+            loop.startTimer(afterNanoseconds: 1_000_000) { close(ends[1]) }
+            loop.startTimer(afterNanoseconds: 20_000_000_000) { exit(1) }
             loop.run()
             exit(2)
         }
@@ -96,7 +96,7 @@ struct ProcessTests {
     func signals() throws {
         let loop = try EventLoop()
         var count = 0
-        var watcher: LoopSignal?
+        var watcher: SignalSubscription?
         watcher = try loop.onSignal(SIGUSR2) {
             count += 1
             watcher?.cancel()

@@ -8,7 +8,7 @@ struct TimerTests {
         let loop = try EventLoop()
         var fired: [Int] = []
         for (name, milliseconds) in [(4, 300), (1, 0), (3, 200), (2, 100), (5, 300)] {
-            loop.timer(afterNanoseconds: UInt64(milliseconds) * 1_000_000) {
+            loop.startTimer(afterNanoseconds: UInt64(milliseconds) * 1_000_000) {
                 fired.append(name)
                 if fired.count == 5 { loop.stop() }
             }
@@ -22,7 +22,7 @@ struct TimerTests {
         let loop = try EventLoop()
         let start = loop.now
         var elapsed: UInt64 = 0
-        loop.timer(afterNanoseconds: delay) {
+        loop.startTimer(afterNanoseconds: delay) {
             elapsed = loop.now - start
             loop.stop()
         }
@@ -35,11 +35,11 @@ struct TimerTests {
         let loop = try EventLoop()
         var count = 0
         var timer: LoopTimer?
-        timer = loop.timer(afterNanoseconds: 1_000_000, everyNanoseconds: 1_000_000) {
+        timer = loop.startTimer(afterNanoseconds: 1_000_000, everyNanoseconds: 1_000_000) {
             count += 1
             guard count == 5 else { return }
             timer?.cancel()
-            loop.timer(afterNanoseconds: 20_000_000) { loop.stop() }
+            loop.startTimer(afterNanoseconds: 20_000_000) { loop.stop() }
         }
         run(loop)
         #expect(count == 5)
@@ -51,7 +51,7 @@ struct TimerTests {
         let loop = try EventLoop()
         var received = false
         func again() {
-            if !received { loop.timer(afterNanoseconds: 0) { again() } }
+            if !received { loop.startTimer(afterNanoseconds: 0) { again() } }
         }
         again()
         try connectedPair(loop) { client, server in
@@ -70,8 +70,8 @@ struct TimerTests {
         let loop = try EventLoop()
         var expected = loop.now + 500_000
         var punctual: [Bool] = []
-        var alarm: LoopAlarm?
-        alarm = try loop.alarm {
+        var alarm: PreciseTimer?
+        alarm = try loop.makePreciseTimer {
             punctual.append(loop.now >= expected)
             if punctual.count == 3 { return loop.stop() }
             expected = loop.now + 300_000
@@ -89,11 +89,11 @@ struct TimerTests {
     func silent() throws {
         let loop = try EventLoop()
         var fired = 0
-        let alarm = try loop.alarm {
+        let alarm = try loop.makePreciseTimer {
             fired += 1
-            loop.timer(afterNanoseconds: 5_000_000) { loop.stop() }
+            loop.startTimer(afterNanoseconds: 5_000_000) { loop.stop() }
         }
-        loop.timer(afterNanoseconds: 5_000_000) {
+        loop.startTimer(afterNanoseconds: 5_000_000) {
             #expect(fired == 0)
             alarm.arm(at: 0)
         }
@@ -108,9 +108,9 @@ struct TimerTests {
         var log: [String] = []
         // Each timer is made when the turn before has ended: no stall puts two in one turn.
         loop.onTurnEnd = {
-            if log.isEmpty { loop.timer(afterNanoseconds: 1_000_000) { log.append("a") } }
+            if log.isEmpty { loop.startTimer(afterNanoseconds: 1_000_000) { log.append("a") } }
             if log.last == "a" {
-                loop.timer(afterNanoseconds: 10_000_000) {
+                loop.startTimer(afterNanoseconds: 10_000_000) {
                     log.append("b")
                     loop.stop()
                 }

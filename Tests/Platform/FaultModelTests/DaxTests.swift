@@ -9,14 +9,14 @@ import Topology
         try Topology(yaml: Array((text + "\nnetwork: {latency: none}\n").utf8), path: "t.yaml")
     }
 
-    private func plans() throws -> [DaxPlan] {
+    private func plans() throws -> [DaxClusterLayout] {
         let topology = try self.read(
             """
             regions: [one, {name: two, dax: off}, {name: three, dax: {nodes: 1}}]
             dax: {nodes: 2, item-ttl: 1s}
             """
         )
-        return DaxPlan.declared(topology, try #require(ClusterPorts(topology, offset: 100)))
+        return DaxClusterLayout.declaredClusters(in: topology, ports: try #require(ClusterPorts(topology, offset: 100)))
     }
 
     @Test("a region's keys go over the file's, and its ports are those of its place")
@@ -50,7 +50,7 @@ import Topology
 
     @Test("without DAX its ports are free for others") func absent() throws {
         let topology = try self.read("regions: [one]\nports: {nodes: 8299}")
-        #expect(DaxPlan.declared(topology, try #require(ClusterPorts(topology, offset: 0))) == [])
+        #expect(DaxClusterLayout.declaredClusters(in: topology, ports: try #require(ClusterPorts(topology, offset: 0))) == [])
     }
 
     @Test("of faults that overlap each heals alone, and a restart ends only kills by name")

@@ -13,7 +13,7 @@ import Topology
         json["target"] = "us-east-1-a"
         let topology = try Topology(yaml: Array(text.utf8), path: "t.yaml")
         let request: FaultRequest = try json.decoded()
-        let fault = try Fault(request.spec, FaultTargets(topology))
+        let fault = try Fault(request.spec, FaultTargetResolver(topology))
         return try FaultSchedule(request.timing, of: fault, in: topology)
     }
 
@@ -31,8 +31,8 @@ import Topology
     func skipping() throws {
         let schedule = try self.schedule(["forMs": 300, "everyMs": 1_000, "count": 8])
         let elapsed: [UInt64] = [300, 1_299, 1_300, 5_100, 7_299, 7_300]
-        let next = elapsed.map { schedule.occurrence(after: 1, elapsed: .milliseconds($0)) }
+        let next = elapsed.map { schedule.nextOccurrence(after: 1, elapsed: .milliseconds($0)) }
         #expect(next == [2, 2, 3, 6, 8, nil])
-        #expect(schedule.occurrence(after: 8, elapsed: .seconds(7)) == nil)
+        #expect(schedule.nextOccurrence(after: 8, elapsed: .seconds(7)) == nil)
     }
 }

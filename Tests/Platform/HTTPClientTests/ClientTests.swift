@@ -4,7 +4,7 @@ import HTTPClient
 import TestSupport
 import Testing
 
-private let request = HTTPRequestBuilder(method: "GET", target: "/", host: "127.0.0.1").bytes()
+private let request = HTTPRequestBuilder(method: "GET", target: "/", host: "127.0.0.1").serialize()
 private let head = "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\n"
 private let minute: UInt64 = 60_000_000_000
 
@@ -24,7 +24,7 @@ extension ReceivedResponse {
         func write(_ rest: ArraySlice<String>, to tcp: TCPConnection) {
             guard let piece = rest.first else { return closes ? tcp.close() : () }
             tcp.write(Array(piece.utf8))
-            loop.timer(afterNanoseconds: 0) { write(rest.dropFirst(), to: tcp) }
+            loop.startTimer(afterNanoseconds: 0) { write(rest.dropFirst(), to: tcp) }
         }
         let server = try loop.listen(port: 0) { tcp in
             tcp.onRead = { _ in write(pieces[...], to: tcp) }
@@ -32,7 +32,7 @@ extension ReceivedResponse {
         var limits = HTTPLimits()
         limits.bodyBytesMax = 5
         var results: [Result<String, HTTPFailure>] = []
-        loop.exchange(
+        loop.sendHTTPRequest(
             request,
             port: server.port,
             timeout: timeout,
@@ -98,6 +98,6 @@ extension ReceivedResponse {
             try #require(loop.run { served == count })
             #expect(try connection.receive(60_000)?.text == "call\(count)")
         }
-        #expect(throws: LoopError.self) { try connection.exchange(request, timeoutMilliseconds: 1) }
+        #expect(throws: LoopError.self) { try connection.sendAndReceive(request, timeoutMilliseconds: 1) }
     }
 }

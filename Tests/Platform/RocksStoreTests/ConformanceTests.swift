@@ -19,7 +19,7 @@ struct StoreConformance<Subject: Store> {
     }
 
     private func empty() throws {
-        for space in StoreSpace.allCases {
+        for space in StoreKeyspace.allCases {
             self.store.deleteRange(space, from: [], to: [UInt8](repeating: 0xFF, count: 40))
         }
         try self.commit()
@@ -62,7 +62,7 @@ struct StoreConformance<Subject: Store> {
         self.store.put(.item, "k=item")
         self.store.put(.ledger, "k=ledger")
         try self.commit()
-        for (space, name) in zip(StoreSpace.allCases, ["meta", "item", "ledger"]) {
+        for (space, name) in zip(StoreKeyspace.allCases, ["meta", "item", "ledger"]) {
             #expect(try self.store.texts(space) == ["k=\(name)"])
             #expect(try self.store.texts(space, reverse: true) == ["k=\(name)"])
             #expect(try self.store.get(space, bytes("k")) == bytes(name))
@@ -76,7 +76,7 @@ struct StoreConformance<Subject: Store> {
     }
 
     private func deletesRanges() throws {
-        for space in [StoreSpace.meta, .item] {
+        for space in [StoreKeyspace.meta, .item] {
             try self.empty()
             self.store.put(space, "a=1", "b=2", "c=3", "d=4")
             try self.commit()

@@ -55,16 +55,16 @@ struct DamageTests {
     func flushedTurn() throws {
         let workspace = Workspace()
         let store = try workspace.open()
-        #expect(try store.flushedTurn() == 0)
+        #expect(try store.lastFlushedCommit() == 0)
         try self.fill(store, 10)
-        #expect(try store.flushedTurn() == 0)
+        #expect(try store.lastFlushedCommit() == 0)
         try store.flush(waits: true)
-        #expect(try store.flushedTurn() == 10)
+        #expect(try store.lastFlushedCommit() == 10)
         store.put(.item, "a=1")
         try store.commit(turn: 11)
-        #expect(try store.flushedTurn() == 10)
+        #expect(try store.lastFlushedCommit() == 10)
         store.close()
-        #expect(try workspace.open().flushedTurn() == 11)
+        #expect(try workspace.open().lastFlushedCommit() == 11)
     }
 
     @Test("a disk that is full stops writes until there is space again, and reads go on")
@@ -116,12 +116,12 @@ struct DamageTests {
                 try? store.commit(turn: written)
                 try? store.flush(waits: true)
             }
-            return (try? store.flushedTurn()) == written
+            return (try? store.lastFlushedCommit()) == written
         }
         #expect(loop.run(until: isOnDisk) || loop.run(until: isOnDisk))
         store.close()
         let again = try RocksStore(path: path, identity: Workspace.identity, create: false)
-        #expect(try again.flushedTurn() == written)
+        #expect(try again.lastFlushedCommit() == written)
         for key in 1...written { #expect(try again.get(.item, bytes("key \(key)")) == value) }
     }
 }

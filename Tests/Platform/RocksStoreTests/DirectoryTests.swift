@@ -174,10 +174,10 @@ struct DirectoryTests {
         store.put(.item, "a=1")
         try store.commit(turn: 1)
         try store.flush(waits: true)
-        #expect(try store.flushedTurn() == 1)
+        #expect(try store.lastFlushedCommit() == 1)
         for turn in 2...5 as ClosedRange<UInt64> { try store.commit(turn: turn) }
         try store.flush(waits: true)
-        #expect(try store.flushedTurn() == 5)
+        #expect(try store.lastFlushedCommit() == 5)
     }
 
     @Test("a directory in use is refused")

@@ -47,7 +47,7 @@ struct EncryptionTests {
         let header = Array(table[..<FileCipher.headerBytes])
         let cipher = try #require(try FileCipher(header: header, self.keys))
         // RocksDB counts from the file's first byte.
-        let inner = cipher.applied(to: table, at: 0)
+        let inner = cipher.applyingKeystream(to: table, at: 0)
         #expect(inner.firstRange(of: bytes("the-key")) != nil)
         #expect(inner.firstRange(of: bytes("the-value")) == nil)
         #expect(try self.open().get(.item, bytes("the-key")) == bytes("the-value"))
@@ -93,13 +93,13 @@ struct EncryptionTests {
     @Test("a part of a copy is sealed anew, and read")
     func extracts() throws {
         let (partition, store) = (PartitionID(7), try self.open())
-        let key = PartitionKeys.item(partition, [1])
+        let key = PartitionStoreKeys.itemRecordKey(partition, [1])
         store.put(.item, key, [2])
         try store.commit(turn: 1)
         store.close()
         let part = self.workspace.path + "/part"
         let whole = try RocksCheckpoint(self.workspace.path + "/db", keys: self.keys)
-        #expect(try whole.extract([partition], bytesMax: 1_000, to: part))
+        #expect(try whole.copyPartitions([partition], bytesMax: 1_000, to: part))
         #expect(try RocksCheckpoint(part + "/db", keys: self.keys).get(.item, key) == [2])
     }
 

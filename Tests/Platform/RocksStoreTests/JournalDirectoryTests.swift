@@ -40,13 +40,13 @@ struct JournalDirectoryTests {
             items.put(.item, [1], [2])
             try storage.commit(sync: index.isMultiple(of: 100))
         }
-        items.crash()
+        items.simulateCrash()
         let again = try Self.storage(workspace.path, items)
         #expect(again.journal.metadata(of: Self.group)?.last.index == LogIndex(3_000))
         let first = LogIndex(1)
-        let entries = try again.journal.entries(
-            Self.group,
-            first,
+        let entries = try again.journal.readEntries(
+            of: Self.group,
+            from: first,
             through: LogIndex(3_000),
             bytesMax: .max
         )

@@ -71,6 +71,6 @@ import Testing
         for _ in 0..<yields { sched_yield() }
         store.close()
         let again = try workspace.open()
-        #expect(try again.flushedTurn() == 2 && again.texts(.item).count == 100)
+        #expect(try again.lastFlushedCommit() == 2 && again.texts(.item).count == 100)
     }
 }

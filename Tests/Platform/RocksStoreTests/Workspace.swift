@@ -42,7 +42,7 @@ func damage(_ path: String, at offset: Int) throws {
 extension Store {
     /// The keys and values of a range, as text.
     func texts(
-        _ space: StoreSpace,
+        _ space: StoreKeyspace,
         from: String = "",
         to: String? = nil,
         reverse: Bool = false,
@@ -65,7 +65,7 @@ extension Store {
         return found
     }
 
-    func put(_ space: StoreSpace, _ entries: String...) {
+    func put(_ space: StoreKeyspace, _ entries: String...) {
         for entry in entries {
             let parts = entry.split(separator: "=", omittingEmptySubsequences: false)
             self.put(space, bytes(String(parts[0])), bytes(String(parts[1])))

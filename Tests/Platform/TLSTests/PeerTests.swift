@@ -47,7 +47,7 @@ struct PeerTests {
                 stream.write { $0 += Self.message }
             }
         }
-        let timeout = loop.timer(afterNanoseconds: 30_000_000_000) {
+        let timeout = loop.startTimer(afterNanoseconds: 30_000_000_000) {
             Issue.record("neither side has given up")
             loop.stop()
         }

@@ -11,11 +11,11 @@ struct AdmittanceTests {
 
     @Test("a stranger's key gives way to the root's, and one that was taken away does not")
     func keepsWhatConfines() throws {
-        let alice = ClientEnvironment.current.setting(["AWS_ACCESS_KEY_ID": "ALICE"])
+        let alice = ClientEnvironment.current.settingVariables(["AWS_ACCESS_KEY_ID": "ALICE"])
         let before = try Self.door(users: #""alice": {"key": "ALICE"}"#)
         let after = try Self.door(users: "")
         #expect(after.addingCredentials(to: alice)["AWS_ACCESS_KEY_ID"] == "ROOT")
-        let node = alice.setting([ClusterClientAccess.keyAtStartVariable: try #require(before.nonRootKey(in: alice))])
+        let node = alice.settingVariables([ClusterClientAccess.keyAtStartVariable: try #require(before.nonRootKey(in: alice))])
         #expect(after.addingCredentials(to: node)["AWS_ACCESS_KEY_ID"] == "ALICE")
         #expect(before.nonRootKey(in: after.addingCredentials(to: alice)) == nil)
     }

@@ -19,8 +19,8 @@ import Topology
     @Test("it is read as it was written, and nothing else passes for one")
     func text() throws {
         var membership = try self.founded()
-        membership.markEstablished("eu")
-        membership.retire("us")
+        membership.markRegionBootstrapped("eu")
+        membership.retireRegion("us")
         #expect(ClusterMembership(text: membership.text) == membership)
         for broken in [
             "", "atoll charter 1\n", membership.text + "\n", String(membership.text.dropLast()),
@@ -63,7 +63,7 @@ import Topology
     @Test("a new region comes last, and what is gone keeps its numbers reserved")
     func newRegions() throws {
         var membership = try self.founded()
-        membership.retire("eu")
+        membership.retireRegion("eu")
         let topology = try Self.read("regions: [sa, {name: eu, nodes: 3, zones: [x]}, us, ap]")
         #expect(membership.mismatches(with: topology).map(\.key) == ["nodes of ap"])
         let admitted = try #require(membership.addingRegions(of: topology))
@@ -79,7 +79,7 @@ import Topology
     func gone() throws {
         let topology = try Self.read("regions: [eu]\nnetwork: {latency: 5ms}")
         var membership = try self.founded("regions: [us, eu]")
-        membership.retire("us")
+        membership.retireRegion("us")
         let numbered = topology.applying(membership)
         #expect(numbered.nodes.map(\.peerPort) == [0, 0, 0, 8203, 8204, 8205])
         #expect(numbered.region(named: "eu")?.id == RegionID(1))

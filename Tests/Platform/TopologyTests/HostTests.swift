@@ -15,10 +15,10 @@ struct HostTests {
                 "e", "e", "e", "West.example", "West.example", "10.0.1.7",
             ]
         )
-        let ports = topology.hosts(portOffset: 1_000).filter { $0.value == "10.0.1.7" }.keys
+        let ports = topology.hostsByPort(portOffset: 1_000).filter { $0.value == "10.0.1.7" }.keys
         #expect(ports.sorted() == [9_105, 9_205, 9_705])
         #expect(topology.durability == .disk)
-        #expect(try read(Self.regions).hosts(portOffset: 0).isEmpty)
+        #expect(try read(Self.regions).hostsByPort(portOffset: 0).isEmpty)
     }
 
     @Test(

@@ -17,7 +17,7 @@ struct QuantityTests {
         ] as [(String, UInt64)]
     )
     func durations(text: String, nanoseconds: UInt64) throws {
-        #expect(try Quantity.duration(text) == nanoseconds)
+        #expect(try Quantity.parseDuration(text) == nanoseconds)
     }
 
     @Test(
@@ -36,7 +36,7 @@ struct QuantityTests {
         ] as [(String, QuantityError)]
     )
     func refusedDurations(text: String, error: QuantityError) {
-        #expect(throws: error) { try Quantity.duration(text) }
+        #expect(throws: error) { try Quantity.parseDuration(text) }
     }
 
     @Test("every spelling of a duration gives its value", arguments: 1...20 as ClosedRange<UInt64>)
@@ -56,59 +56,59 @@ struct QuantityTests {
                 text += "\(count)" + pick(["", " ", "\t"]) + pick(unit.names) + pick(["", " "])
                 expected += count * unit.milliseconds * 1_000_000
             }
-            #expect(try Quantity.duration(text) == expected, "\(text)")
-            let words = Quantity.words(of: "--for \(text) --count 3 days", joiningAfter: ["--for"])
+            #expect(try Quantity.parseDuration(text) == expected, "\(text)")
+            let words = Quantity.splitWords(of: "--for \(text) --count 3 days", joiningAfter: ["--for"])
             #expect(words.dropFirst(2) == ["--count", "3", "days"], "\(text)")
-            #expect(try Quantity.duration(words[1]) == expected, "\(text)")
+            #expect(try Quantity.parseDuration(words[1]) == expected, "\(text)")
         }
     }
 
     @Test("signs are read where they mean something")
     func signed() throws {
-        #expect(try Quantity.signedDuration("+120ms") == 120_000_000)
-        #expect(try Quantity.signedDuration("120ms") == 120_000_000)
-        #expect(try Quantity.signedDuration("-1m 30s") == -90_000_000_000)
-        #expect(try Quantity.signedDuration("-2s") == -2_000_000_000)
-        #expect(throws: QuantityError.malformed) { try Quantity.signedDuration("+-2s") }
-        #expect(throws: QuantityError.malformed) { try Quantity.signedDuration("-") }
+        #expect(try Quantity.parseSignedDuration("+120ms") == 120_000_000)
+        #expect(try Quantity.parseSignedDuration("120ms") == 120_000_000)
+        #expect(try Quantity.parseSignedDuration("-1m 30s") == -90_000_000_000)
+        #expect(try Quantity.parseSignedDuration("-2s") == -2_000_000_000)
+        #expect(throws: QuantityError.malformed) { try Quantity.parseSignedDuration("+-2s") }
+        #expect(throws: QuantityError.malformed) { try Quantity.parseSignedDuration("-") }
         #expect(throws: QuantityError.tooLarge) {
-            try Quantity.signedDuration("18446744073709551615ns")
+            try Quantity.parseSignedDuration("18446744073709551615ns")
         }
-        #expect(try Quantity.drift("40ppm") == 40)
-        #expect(try Quantity.drift("-40ppm") == -40)
-        #expect(throws: QuantityError.tooFine) { try Quantity.drift("0.5ppm") }
-        #expect(throws: QuantityError.tooLarge) { try Quantity.drift("3000000000ppm") }
-        #expect(throws: QuantityError.missingUnit) { try Quantity.drift("+40") }
+        #expect(try Quantity.parseDrift("40ppm") == 40)
+        #expect(try Quantity.parseDrift("-40ppm") == -40)
+        #expect(throws: QuantityError.tooFine) { try Quantity.parseDrift("0.5ppm") }
+        #expect(throws: QuantityError.tooLarge) { try Quantity.parseDrift("3000000000ppm") }
+        #expect(throws: QuantityError.missingUnit) { try Quantity.parseDrift("+40") }
     }
 
     @Test("shares are parts per million")
     func ratios() throws {
-        #expect(try Quantity.partsPerMillion("0.1%") == 1_000)
-        #expect(try Quantity.partsPerMillion("100%") == 1_000_000)
-        #expect(try Quantity.partsPerMillion("0.0001%") == 1)
-        #expect(try Quantity.partsPerMillion("500ppm") == 500)
-        #expect(throws: QuantityError.tooLarge) { try Quantity.partsPerMillion("100.1%") }
-        #expect(throws: QuantityError.tooFine) { try Quantity.partsPerMillion("0.00001%") }
-        #expect(throws: QuantityError.missingUnit) { try Quantity.partsPerMillion("0.01") }
+        #expect(try Quantity.parsePartsPerMillion("0.1%") == 1_000)
+        #expect(try Quantity.parsePartsPerMillion("100%") == 1_000_000)
+        #expect(try Quantity.parsePartsPerMillion("0.0001%") == 1)
+        #expect(try Quantity.parsePartsPerMillion("500ppm") == 500)
+        #expect(throws: QuantityError.tooLarge) { try Quantity.parsePartsPerMillion("100.1%") }
+        #expect(throws: QuantityError.tooFine) { try Quantity.parsePartsPerMillion("0.00001%") }
+        #expect(throws: QuantityError.missingUnit) { try Quantity.parsePartsPerMillion("0.01") }
     }
 
     @Test("bits are eighths of bytes")
     func bandwidths() throws {
-        #expect(try Quantity.bandwidth("50Mbit") == 6_250_000)
-        #expect(try Quantity.bandwidth("1Gbit") == 125_000_000)
-        #expect(try Quantity.bandwidth("10MB") == 10_000_000)
-        #expect(try Quantity.bandwidth("1.5kB") == 1_500)
-        #expect(try Quantity.bandwidth("15bit") == 1)
-        #expect(throws: QuantityError.unknownUnit("mbit")) { try Quantity.bandwidth("50mbit") }
-        #expect(throws: QuantityError.malformed) { try Quantity.bandwidth("50/s") }
+        #expect(try Quantity.parseBandwidth("50Mbit") == 6_250_000)
+        #expect(try Quantity.parseBandwidth("1Gbit") == 125_000_000)
+        #expect(try Quantity.parseBandwidth("10MB") == 10_000_000)
+        #expect(try Quantity.parseBandwidth("1.5kB") == 1_500)
+        #expect(try Quantity.parseBandwidth("15bit") == 1)
+        #expect(throws: QuantityError.unknownUnit("mbit")) { try Quantity.parseBandwidth("50mbit") }
+        #expect(throws: QuantityError.malformed) { try Quantity.parseBandwidth("50/s") }
     }
 
     @Test("sizes are bytes, with a unit or without")
     func sizes() throws {
-        #expect(try Quantity.size("4096") == 4_096 && Quantity.size("1.5kB") == 1_500)
-        #expect(try Quantity.size("10GiB") == 10 << 30)
-        #expect(throws: QuantityError.tooFine) { try Quantity.size("0.5") }
-        #expect(throws: QuantityError.unknownUnit("Mbit")) { try Quantity.size("1Mbit") }
+        #expect(try Quantity.parseSize("4096") == 4_096 && Quantity.parseSize("1.5kB") == 1_500)
+        #expect(try Quantity.parseSize("10GiB") == 10 << 30)
+        #expect(throws: QuantityError.tooFine) { try Quantity.parseSize("0.5") }
+        #expect(throws: QuantityError.unknownUnit("Mbit")) { try Quantity.parseSize("1Mbit") }
     }
 
     @Test("what is written can be read again")
@@ -116,17 +116,17 @@ struct QuantityTests {
         for value in [0, 1, 999, 1_000, 1_001, 69_650_000, 70_000_000, 1_500_000_000, .max]
             as [UInt64]
         {
-            #expect(try Quantity.duration(Quantity.text(nanoseconds: value)) == value)
+            #expect(try Quantity.parseDuration(Quantity.format(nanoseconds: value)) == value)
         }
-        #expect(Quantity.text(nanoseconds: 70_000_000) == "70ms")
-        #expect(Quantity.text(nanoseconds: 1_500_000_000) == "1.5s")
-        #expect(Quantity.text(nanoseconds: 250_000) == "250us")
-        #expect(Quantity.text(signedNanoseconds: -120_000_000) == "-120ms")
-        #expect(Quantity.text(partsPerMillion: 1_000) == "0.1%")
-        #expect(Quantity.text(bandwidth: 6_250_000) == "50Mbit")
-        #expect(Quantity.text(bandwidth: .max) == "18446744073.709551615GB")
-        #expect(Quantity.milliseconds(34_825_000) == "34.825")
-        #expect(Quantity.milliseconds(70_000_000) == "70")
+        #expect(Quantity.format(nanoseconds: 70_000_000) == "70ms")
+        #expect(Quantity.format(nanoseconds: 1_500_000_000) == "1.5s")
+        #expect(Quantity.format(nanoseconds: 250_000) == "250us")
+        #expect(Quantity.format(signedNanoseconds: -120_000_000) == "-120ms")
+        #expect(Quantity.format(partsPerMillion: 1_000) == "0.1%")
+        #expect(Quantity.format(bandwidth: 6_250_000) == "50Mbit")
+        #expect(Quantity.format(bandwidth: .max) == "18446744073.709551615GB")
+        #expect(Quantity.formatMilliseconds(34_825_000) == "34.825")
+        #expect(Quantity.formatMilliseconds(70_000_000) == "70")
     }
 
     @Test(
@@ -139,6 +139,6 @@ struct QuantityTests {
     )
     func suggestions(word: String, expected: String?) {
         let known = ["latency", "zones", "jitter", "loss", "bandwidth", "links"]
-        #expect(Suggestion.nearest(to: word, among: known) == expected)
+        #expect(SpellingSuggestion.nearest(to: word, among: known) == expected)
     }
 }

@@ -42,7 +42,7 @@ private struct Mutator {
     private mutating func word() -> [UInt8] { Self.words[self.below(Self.words.count)] }
 
     private mutating func below(_ bound: Int) -> Int {
-        bound <= 1 ? 0 : Int(self.random.below(UInt64(bound)))
+        bound <= 1 ? 0 : Int(self.random.next(below: UInt64(bound)))
     }
 }
 
@@ -110,7 +110,7 @@ struct TopologyFuzzTests {
     func noise(seed: UInt64) {
         var random = SplitMix64(seed: seed)
         for _ in 0..<2_000 {
-            let bytes = (0..<Int(random.below(200))).map { _ in
+            let bytes = (0..<Int(random.next(below: 200))).map { _ in
                 UInt8(truncatingIfNeeded: random.next())
             }
             #expect(throws: TopologyError.self) { try Topology(yaml: bytes, path: "f.yaml") }

@@ -13,7 +13,7 @@ private struct Cluster {
         self.file = try Self.read(text)
         self.membership = ClusterMembership(bootstrapping: self.file, cluster: "c")
         for region in self.file.regions {
-            self.membership.markEstablished(region.name)
+            self.membership.markRegionBootstrapped(region.name)
             self.tables[region.name] = [:]
         }
     }

@@ -43,7 +43,7 @@ struct TopologyTests {
         }
         for source in topology.regions {
             for target in topology.regions where source.id != target.id {
-                #expect(topology.roundTrip(source.id, target.id) > 9_000_000)
+                #expect(topology.roundTripTime(from: source.id, to: target.id) > 9_000_000)
             }
         }
     }
@@ -56,7 +56,7 @@ struct TopologyTests {
         #expect(try read(head + "replication: aws").replication == .aws)
         let topology = try read(head + "replication: {delay: 400ms, jitter: 300ms}")
         #expect(topology.replication == both)
-        #expect(topology.replicating(after: .none) == (try read(head)))
+        #expect(topology.withReplicationDelay(.none) == (try read(head)))
         for delay in [both, .none, ReplicationDelay(delay: .microseconds(1_500))] {
             #expect(try ReplicationDelay(text: delay.text) == delay)
         }
@@ -87,7 +87,7 @@ struct TopologyTests {
         #expect(topology.nodes.map(\.peerPort) == Array(8200...8208))
         #expect(topology.nodes.allSatisfy { $0.clock == .exact })
         #expect(topology.node(named: "eu-west-1-b")?.zone == "b")
-        #expect(topology.ring(of: RegionID(1)).members.map(\.zone) == ["a", "b", "c"])
+        #expect(topology.hashRing(of: RegionID(1)).members.map(\.zone) == ["a", "b", "c"])
     }
 
     @Test("a word of a command means a node, a region, a zone or all")
@@ -107,15 +107,15 @@ struct TopologyTests {
 
     @Test("delays are half of the measured round trips")
     func measured() throws {
-        #expect(RegionDistances.regions.count == 33)
-        #expect(RegionDistances.roundTrip("us-east-1", "eu-west-1") == 69_650_000)
-        #expect(RegionDistances.roundTrip("eu-west-1", "us-east-1") == 69_650_000)
-        #expect(RegionDistances.roundTrip("us-east-1", "us-east-1") == 0)
-        #expect(RegionDistances.roundTrip("us-east-1", "ap-northeast-1") == 149_600_000)
-        #expect(RegionDistances.roundTrip("us-east-1", "mars") == nil)
-        for source in RegionDistances.regions {
-            for target in RegionDistances.regions where source != target {
-                let whole = try #require(RegionDistances.roundTrip(source, target))
+        #expect(RegionLatencies.regions.count == 33)
+        #expect(RegionLatencies.roundTripTime(from: "us-east-1", to: "eu-west-1") == 69_650_000)
+        #expect(RegionLatencies.roundTripTime(from: "eu-west-1", to: "us-east-1") == 69_650_000)
+        #expect(RegionLatencies.roundTripTime(from: "us-east-1", to: "us-east-1") == 0)
+        #expect(RegionLatencies.roundTripTime(from: "us-east-1", to: "ap-northeast-1") == 149_600_000)
+        #expect(RegionLatencies.roundTripTime(from: "us-east-1", to: "mars") == nil)
+        for source in RegionLatencies.regions {
+            for target in RegionLatencies.regions where source != target {
+                let whole = try #require(RegionLatencies.roundTripTime(from: source, to: target))
                 #expect(whole > 5_000_000 && whole < 500_000_000)
             }
         }
@@ -131,7 +131,7 @@ struct TopologyTests {
         let none = try read(regions + "network: {latency: none}")
         #expect(none.linkSettings(from: RegionID(0), to: RegionID(2)) == .instant)
         let uniform = try read(regions + "network: {latency: 35ms}")
-        #expect(uniform.roundTrip(RegionID(0), RegionID(2)) == 70_000_000)
+        #expect(uniform.roundTripTime(from: RegionID(0), to: RegionID(2)) == 70_000_000)
         let matrix = try read(
             regions
                 + """
@@ -141,22 +141,22 @@ struct TopologyTests {
                     earth: {venus: 250us}
                 """
         )
-        #expect(matrix.roundTrip(RegionID(1), RegionID(0)) == 70_000_000)
-        #expect(matrix.roundTrip(RegionID(0), RegionID(2)) == 1_500_000_000)
+        #expect(matrix.roundTripTime(from: RegionID(1), to: RegionID(0)) == 70_000_000)
+        #expect(matrix.roundTripTime(from: RegionID(0), to: RegionID(2)) == 1_500_000_000)
         #expect(matrix.linkSettings(from: RegionID(1), to: RegionID(2)).latency == 125_000)
         let partial = try read(
             regions + "network: {latency: none, round-trip: {mars: {venus: 70ms}}}"
         )
-        #expect(partial.roundTrip(RegionID(0), RegionID(1)) == 70_000_000)
-        #expect(partial.roundTrip(RegionID(0), RegionID(2)) == 0)
+        #expect(partial.roundTripTime(from: RegionID(0), to: RegionID(1)) == 70_000_000)
+        #expect(partial.roundTripTime(from: RegionID(0), to: RegionID(2)) == 0)
         let mixed = try read(
             """
             regions: [us-east-1, eu-west-1, mars]
             network: {latency: aws, round-trip: {mars: {us-east-1: 10s, eu-west-1: 11s}}}
             """
         )
-        #expect(mixed.roundTrip(RegionID(0), RegionID(1)) == 69_650_000)
-        #expect(mixed.roundTrip(RegionID(1), RegionID(2)) == 11_000_000_000)
+        #expect(mixed.roundTripTime(from: RegionID(0), to: RegionID(1)) == 69_650_000)
+        #expect(mixed.roundTripTime(from: RegionID(1), to: RegionID(2)) == 11_000_000_000)
     }
 
     @Test("quality applies between regions, and a link overrides one direction")
@@ -194,7 +194,7 @@ struct TopologyTests {
                     bandwidth: 6_250_000
                 )
         )
-        #expect(topology.roundTrip(RegionID(0), RegionID(1)) == 134_825_000)
+        #expect(topology.roundTripTime(from: RegionID(0), to: RegionID(1)) == 134_825_000)
         let zones = topology.linkSettings(from: NodeID(0), to: NodeID(1))
         #expect(zones == LinkSettings(latency: 500_000))
         #expect(topology.linkSettings(from: NodeID(0), to: NodeID(0)) == .instant)

@@ -28,25 +28,25 @@ import Tracing
         for number in 0..<7 { queue.add([UInt8](repeating: UInt8(number), count: 10)) }
         #expect((queue.waiting, queue.sent, queue.dropped) == (5, 0, 2))
         for (first, lost) in [(0, 0), (2, 1), (4, .max)] as [(UInt8, UInt64)] {
-            let batch = queue.next()
-            #expect(batch?.members.first == first)
+            let batch = queue.nextBatch()
+            #expect(batch?.encodedSpans.first == first)
             queue.completeBatch(lost: lost)
         }
         #expect((queue.waiting, queue.sent, queue.dropped) == (0, 3, 4))
-        let rest = queue.next()
+        let rest = queue.nextBatch()
         #expect(rest == nil)
     }
 
     @Test func aBatchThatWasHandedOutDoesNotGrow() {
         var queue = SpanQueue()
         queue.add([1])
-        let first = queue.next()
+        let first = queue.nextBatch()
         queue.add([2])
-        let again = queue.next()
+        let again = queue.nextBatch()
         #expect(again == first)
         queue.completeBatch(lost: 0)
-        let second = queue.next()
-        #expect(second?.members == [2])
+        let second = queue.nextBatch()
+        #expect(second?.encodedSpans == [2])
     }
 
     @Test(

@@ -21,7 +21,7 @@ import UserText
     }
 
     @Test("an annotation stays one workflow command") func annotation() {
-        #expect(Escape.annotation("5%\r\n::a,\u{1B}") == #"5%25%0D%0A::a,\u{1b}"#)
-        #expect(Escape.annotation("a:b,c", isProperty: true) == "a%3Ab%2Cc")
+        #expect(Escape.gitHubAnnotation("5%\r\n::a,\u{1B}") == #"5%25%0D%0A::a,\u{1b}"#)
+        #expect(Escape.gitHubAnnotation("a:b,c", isProperty: true) == "a%3Ab%2Cc")
     }
 }

@@ -51,7 +51,7 @@ import UserText
 
     /// Returns the error without the file's name.
     private func failure(_ bytes: [UInt8], encoding: TextEncoding? = nil) -> String {
-        do { _ = try self.read(bytes, encoding: encoding).get().json() } catch {
+        do { _ = try self.read(bytes, encoding: encoding).get().parseJSON() } catch {
             return String(error.description.dropFirst(error.name.count))
         }
         return "no error"

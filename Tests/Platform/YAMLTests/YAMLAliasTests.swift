@@ -2,7 +2,7 @@ import Testing
 import YAML
 
 private func parse(_ text: String) throws -> YAMLNode {
-    try #require(try YAMLParser.document(in: Array(text.utf8), .template))
+    try #require(try YAMLParser.parseDocument(in: Array(text.utf8), rules: .template))
 }
 
 @Suite("YAML aliases, nulls and columns") struct YAMLAliasTests {

@@ -2,7 +2,7 @@ import Testing
 import YAML
 
 private func parse(_ text: String) throws(YAMLError) -> YAMLNode? {
-    try YAMLParser.document(in: Array(text.utf8))
+    try YAMLParser.parseDocument(in: Array(text.utf8))
 }
 
 @Suite("YAML")
@@ -62,7 +62,7 @@ struct YAMLParserTests {
     @Test("in a template a tag is a function, in its long form")
     func functions() throws {
         func template(_ text: String) throws(YAMLError) -> YAMLNode? {
-            try YAMLParser.document(in: Array(text.utf8), .template)
+            try YAMLParser.parseDocument(in: Array(text.utf8), rules: .template)
         }
         for (short, long) in [
             ("a: !Ref b", "a: {Ref: b}"), ("a: !Sub '${b}'", "a: {'Fn::Sub': '${b}'}"),
@@ -95,7 +95,7 @@ struct YAMLParserTests {
     @Test("bytes that are no UTF-8 have a line and column")
     func invalidText() {
         let error = #expect(throws: YAMLError.self) {
-            try YAMLParser.document(in: Array("a: 1\nbc: ".utf8) + [0xFF, 0x0A])
+            try YAMLParser.parseDocument(in: Array("a: 1\nbc: ".utf8) + [0xFF, 0x0A])
         }
         #expect(error?.line == 2)
         #expect(error?.column == 5)

@@ -40,8 +40,8 @@ struct FoundingTests {
         #expect(
             BootstrapDecision(of: 0, in: [0, 1, 2], among: [old, new, new, nil]) == .noRegionQuorum(without: [1, 2])
         )
-        #expect(!BootstrapDecision.isConfirmed(1, among: [old, new, new, nil]))
-        #expect(BootstrapDecision.isConfirmed(1, among: [old, new, new, new]))
+        #expect(!BootstrapDecision.isConfirmedByMajority(1, among: [old, new, new, nil]))
+        #expect(BootstrapDecision.isConfirmedByMajority(1, among: [old, new, new, new]))
         #expect(BootstrapDecision(alone: 1, among: [old, new, nil, nil]) == .resume(["a", "b", "c", "d"]))
         #expect(
             BootstrapDecision(alone: 3, among: [old, new, new, Word(disk: "e")])
@@ -70,13 +70,13 @@ struct FoundingTests {
     @Test("what is known of starts never goes back, and a disk that was replaced stays behind")
     func starts() {
         var known = PeerStartCounts()
-        known.record(4, of: "a", disk: "first")
-        known.record(2, of: "a", disk: "first")
-        #expect(known.lastStart(of: "a", disk: "first") == 4 && known.lastStart(of: "a", disk: "next") == 0)
-        known.record(1, of: "a", disk: "next")
-        known.record(5, of: "a", disk: "first")
+        known.recordStartCount(4, of: "a", disk: "first")
+        known.recordStartCount(2, of: "a", disk: "first")
+        #expect(known.startCount(of: "a", disk: "first") == 4 && known.startCount(of: "a", disk: "next") == 0)
+        known.recordStartCount(1, of: "a", disk: "next")
+        known.recordStartCount(5, of: "a", disk: "first")
         #expect(
-            known.lastStart(of: "a", disk: "first") == .max && known.lastStart(of: "a", disk: "next") == 1
+            known.startCount(of: "a", disk: "first") == .max && known.startCount(of: "a", disk: "next") == 1
         )
     }
 
@@ -87,13 +87,13 @@ struct FoundingTests {
         var words = (0..<4).map { Word(disk: "disk \($0)") }
         var initialMembers: Set<Int> = []
         for step in 0..<200 {
-            let node = Int(random.below(4))
+            let node = Int(random.next(below: 4))
             // Until another has the list, nothing can have been promised to anybody.
-            if node != 0, words[0].initialMembers != nil || initialMembers.isEmpty, random.below(5) == 0 {
+            if node != 0, words[0].initialMembers != nil || initialMembers.isEmpty, random.next(below: 5) == 0 {
                 words[node] = Word(disk: "disk of step \(step)")
             }
             guard words[node].initialMembers == nil else { continue }
-            let heard = words.indices.map { $0 == node || random.below(3) > 0 ? words[$0] : nil }
+            let heard = words.indices.map { $0 == node || random.next(below: 3) > 0 ? words[$0] : nil }
             switch BootstrapDecision(alone: node, among: heard) {
             case .waitForAgents, .noRegionQuorum, .resume, .foreign: break
             case .rejoin(let list): words[node].initialMembers = list

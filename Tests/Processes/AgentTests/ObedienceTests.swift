@@ -15,28 +15,28 @@ struct ObedienceTests {
     @Test("an order that comes after a later one is void, also after its supervisor has left")
     func overtaken() {
         var obedience = SupervisorLease(timeout: .seconds(60))
-        #expect(obedience.admit(Self.order("a", 2), now: 0) == .accept)
-        #expect(obedience.admit(Self.order("a", 1), now: 1) == .outdated)
-        #expect(obedience.admit(Self.order("a", 4, .detach), now: 2) == .accept)
-        #expect(obedience.admit(Self.order("a", 3), now: 3) == .outdated)
-        #expect(obedience.admit(Self.order("b", 1), now: 4) == .accept)
+        #expect(obedience.admitCommand(Self.order("a", 2), now: 0) == .accept)
+        #expect(obedience.admitCommand(Self.order("a", 1), now: 1) == .outdated)
+        #expect(obedience.admitCommand(Self.order("a", 4, .detach), now: 2) == .accept)
+        #expect(obedience.admitCommand(Self.order("a", 3), now: 3) == .outdated)
+        #expect(obedience.admitCommand(Self.order("b", 1), now: 4) == .accept)
     }
 
     @Test("another supervisor takes over only from one that is silent")
     func repartition() {
         var obedience = SupervisorLease(timeout: .seconds(60))
-        #expect(obedience.admit(Self.order("a", 1), now: 0) == .accept)
-        #expect(obedience.admit(Self.order("b", 1), now: SupervisorLease.takeoverDelay - 1) == .reject("a"))
-        #expect(obedience.admit(Self.order("b", 2), now: SupervisorLease.takeoverDelay) == .accept)
-        #expect(obedience.admit(Self.order("a", 2), now: SupervisorLease.takeoverDelay + 1) == .reject("b"))
+        #expect(obedience.admitCommand(Self.order("a", 1), now: 0) == .accept)
+        #expect(obedience.admitCommand(Self.order("b", 1), now: SupervisorLease.takeoverDelay - 1) == .reject("a"))
+        #expect(obedience.admitCommand(Self.order("b", 2), now: SupervisorLease.takeoverDelay) == .accept)
+        #expect(obedience.admitCommand(Self.order("a", 2), now: SupervisorLease.takeoverDelay + 1) == .reject("b"))
     }
 
     @Test("orders lapse once, and hold again when their supervisor is back")
     func lapse() {
         var obedience = SupervisorLease(timeout: 10)
-        _ = obedience.admit(Self.order("a", 1), now: 0)
+        _ = obedience.admitCommand(Self.order("a", 1), now: 0)
         #expect([10, 11, 12].map { obedience.expireIfDue(now: $0) } == [false, true, false])
-        #expect(obedience.admit(Self.order("a", 2), now: 20) == .accept)
+        #expect(obedience.admitCommand(Self.order("a", 2), now: 20) == .accept)
         #expect([30, 31].map { obedience.expireIfDue(now: $0) } == [false, true])
     }
 }

@@ -18,7 +18,7 @@ import Topology
         let directory = ClusterDirectory(path: "/tmp/atoll-faults-\(UUID().uuidString)")
         let lock = try DirectoryLock.acquire(directory) { "" }
         defer { lock.release() }
-        let reader = DataReader(membership: { _ in nil }, catalog: { _, _ in (0, []) })
+        let reader = OfflineNodeReader(membership: { _ in nil }, catalog: { _, _ in (0, []) })
         let admission = try StartupPlan(
             topology,
             cluster: "alone",
@@ -31,16 +31,16 @@ import Topology
         guard case .run(let command) = try parser.parse(["up"]) else { throw CancellationError() }
         let options = SupervisorOptions(
             cluster: "alone",
-            admission: admission,
+            startupPlan: admission,
             lock: lock,
             start: StartCommand(command),
             portOffset: 0
         )
-        let ports = try ClusterPorts.checked(topology, offset: 0)
+        let ports = try ClusterPorts.makeValidated(topology, offset: 0)
         try MainLoop.run { loop in
             let cluster = ClusterContext(topology, ports, options, style: .plain, on: loop)
-            cluster.run.phase = .ready
-            let faults = FaultController(Telemetry(Processes(cluster)))
+            cluster.runState.phase = .ready
+            let faults = FaultController(Telemetry(ClusterProcessManager(cluster)))
             await #expect(throws: Never.self) { try await body(faults) }
         }
     }
@@ -52,15 +52,15 @@ import Topology
     @Test("a link stays cut until the last fault that cuts it is healed") func overlap() throws {
         try self.run { faults in
             let far = faults.processes.nodes.count - 1
-            let whole = try await faults.inject(Self.partition("us-east-1", "eu-west-1")) { true }
-            let one = try await faults.inject(Self.partition("us-east-1-a", "rest")) { true }
-            #expect(faults.list.map(\.id) == [whole.id, one.id])
+            let whole = try await faults.injectFault(Self.partition("us-east-1", "eu-west-1")) { true }
+            let one = try await faults.injectFault(Self.partition("us-east-1-a", "rest")) { true }
+            #expect(faults.activeFaults.map(\.id) == [whole.id, one.id])
             #expect(whole.measurements.map(\.unproved).contains("no node there responds"))
-            _ = try await faults.heal(id: whole.id)
-            #expect(faults.plan.links.isCut(between: 0, far))
-            #expect(!faults.plan.links.isCut(between: 1, far))
-            _ = try await faults.heal(id: one.id)
-            #expect(faults.list.isEmpty && !faults.plan.links.isCut(between: 0, far))
+            _ = try await faults.healFault(id: whole.id)
+            #expect(faults.plan.links.isCut(between: 0, and: far))
+            #expect(!faults.plan.links.isCut(between: 1, and: far))
+            _ = try await faults.healFault(id: one.id)
+            #expect(faults.activeFaults.isEmpty && !faults.plan.links.isCut(between: 0, and: far))
         }
     }
 
@@ -68,13 +68,13 @@ import Topology
         try self.run { faults in
             let kill = FaultRequest(.kill(.init { $0.target = "us-east-1-a" }))
             let error = await #expect(throws: APIError.self) {
-                try await faults.inject(kill) { true }
+                try await faults.injectFault(kill) { true }
             }
             #expect(error?.message == "nothing to kill: the target is not running")
             await #expect(throws: APIError.self) {
-                try await faults.inject(Self.partition("us-east-1", "rest")) { false }
+                try await faults.injectFault(Self.partition("us-east-1", "rest")) { false }
             }
-            #expect(faults.list.isEmpty && faults.plan.faults.isEmpty)
+            #expect(faults.activeFaults.isEmpty && faults.plan.faults.isEmpty)
         }
     }
 }

@@ -12,7 +12,7 @@ import Topology
         let link = LinkSettings(latency: .milliseconds(35), bandwidth: 1_000_000)
         let base = (0..<3).map { row in (0..<3).map { row == $0 ? .instant : link } }
         return FaultPlan(
-            links: LinkPlan(base: base),
+            links: LinkFaultPlan(base: base),
             clocks: [ClockSettings(offsetNanoseconds: 5), ClockSettings.exact, ClockSettings.exact]
         )
     }
@@ -87,12 +87,12 @@ import Topology
     func outboundCuts() {
         var plan = self.plan
         plan.links.add(fault: 1, [self.ab: .cut])
-        #expect(plan.links.outboundCuts(of: 0) == [1])
-        #expect(plan.links.outboundCuts(of: 1) == [])
-        #expect(plan.links.inbound(to: 1).map(\.source) == [0, 2])
-        #expect(plan.links.inbound(to: 1).map(\.settings.isCut) == [true, false])
-        #expect(plan.links.isCut(between: 0, 1) && plan.links.isCut(between: 1, 0))
-        #expect(!plan.links.isCut(between: 0, 2) && !plan.links.isCut(between: 0, 0))
+        #expect(plan.links.blockedDestinations(from: 0) == [1])
+        #expect(plan.links.blockedDestinations(from: 1) == [])
+        #expect(plan.links.inboundLinks(to: 1).map(\.source) == [0, 2])
+        #expect(plan.links.inboundLinks(to: 1).map(\.settings.isCut) == [true, false])
+        #expect(plan.links.isCut(between: 0, and: 1) && plan.links.isCut(between: 1, and: 0))
+        #expect(!plan.links.isCut(between: 0, and: 2) && !plan.links.isCut(between: 0, and: 0))
     }
 
     @Test("clock offsets and drifts add to the topology's")
@@ -115,10 +115,10 @@ import Topology
         plan.add(fault: 1, .stopped, nodes: [0])
         plan.add(fault: 2, .killed, nodes: [0, 1])
         plan.add(fault: 3, .killed, nodes: [1])
-        #expect((0..<3).map(plan.process) == [.killed, .killed, nil])
-        #expect(plan.faults(keeping: 1, .killed) == [2, 3])
+        #expect((0..<3).map(plan.processEffect) == [.killed, .killed, nil])
+        #expect(plan.processFaults(on: 1, effect: .killed) == [2, 3])
         plan.remove(fault: 2)
-        #expect((0..<3).map(plan.process) == [.stopped, .killed, nil])
+        #expect((0..<3).map(plan.processEffect) == [.stopped, .killed, nil])
         plan.remove(fault: 3)
         plan.remove(fault: 1)
         #expect(plan.faults.isEmpty)
@@ -131,7 +131,7 @@ import Topology
         plan.add(fault: 2, .killed, nodes: [0])
         plan.add(fault: 2, endpoint: 0, EndpointEffect(rejects: true))
         plan.clearKills(of: 0)
-        #expect((0..<2).map(plan.process) == [nil, .killed])
+        #expect((0..<2).map(plan.processEffect) == [nil, .killed])
         #expect(plan.faults == [1, 2])
         plan.clearKills(of: 1)
         #expect(plan.faults == [2], "the endpoint still refuses")
@@ -150,9 +150,9 @@ import Topology
         plan.add(fault: 1, endpoint: 0, EndpointEffect(latency: 1))
         plan.add(fault: 2, endpoint: 0, EndpointEffect(isSilent: true))
         plan.add(fault: 3, endpoint: 0, EndpointEffect(isSilent: true, inFlight: .deliver))
-        #expect(plan.endpoint(of: 0).inFlight == .drop)
+        #expect(plan.endpointEffect(of: 0).inFlight == .drop)
         plan.remove(fault: 2)
-        #expect(plan.endpoint(of: 0).inFlight == .deliver)
+        #expect(plan.endpointEffect(of: 0).inFlight == .deliver)
     }
 
     @Test("each fault with an effect is listed once")
@@ -170,12 +170,12 @@ import Topology
         var plan = self.plan
         plan.add(fault: 1, pausing: [RegionPair(from: 0, to: 1), RegionPair(from: 1, to: 0)])
         plan.add(fault: 2, pausing: [RegionPair(from: 0, to: 1), RegionPair(from: 0, to: 2)])
-        #expect(plan.pausedTargets(of: 0) == [1, 2])
+        #expect(plan.pausedDestinations(of: 0) == [1, 2])
         plan.remove(fault: 2)
-        #expect(plan.pausedTargets(of: 0) == [1])
-        #expect(plan.pausedTargets(of: 1) == [0])
+        #expect(plan.pausedDestinations(of: 0) == [1])
+        #expect(plan.pausedDestinations(of: 1) == [0])
         plan.remove(fault: 1)
-        #expect(plan.pausedTargets(of: 0) == [])
+        #expect(plan.pausedDestinations(of: 0) == [])
     }
 
     @Test("endpoint faults: delays add, the latest error answers, one refusal is enough")
@@ -184,18 +184,18 @@ import Topology
         plan.add(fault: 1, endpoint: 2, EndpointEffect(error: "503", latency: 10))
         plan.add(fault: 2, endpoint: 2, EndpointEffect(rejects: true, error: "500", latency: 5))
         #expect(
-            plan.endpoint(of: 2)
+            plan.endpointEffect(of: 2)
                 == EndpointEffect(rejects: true, error: "500", latency: 15)
         )
         plan.remove(fault: 2)
-        #expect(plan.endpoint(of: 2) == EndpointEffect(error: "503", latency: 10))
-        #expect(plan.endpoint(of: 1) == .none)
+        #expect(plan.endpointEffect(of: 2) == EndpointEffect(error: "503", latency: 10))
+        #expect(plan.endpointEffect(of: 1) == .none)
     }
 }
 
 @Suite("A probe proves a link's state or refutes it") struct LinkExpectationTests {
-    private func probe(_ roundTrips: [UInt64], arrived: Int?) -> LinkProbe {
-        LinkProbe(roundTrips: roundTrips, lost: 5 - roundTrips.count, arrived: arrived)
+    private func probe(_ roundTrips: [UInt64], arrived: Int?) -> LinkProbeResult {
+        LinkProbeResult(roundTrips: roundTrips, lost: 5 - roundTrips.count, arrived: arrived)
     }
 
     private let plain = LinkSettings(latency: .milliseconds(50))
@@ -208,8 +208,8 @@ import Topology
         ]
     )
     func tolerance(microseconds: UInt64, isAccepted: Bool) {
-        let expectation = LinkExpectation(forward: self.plain, backward: self.plain)
-        #expect(expectation.accepts(self.probe([microseconds], arrived: 1)) == isAccepted)
+        let expectation = ExpectedLinkBehavior(forward: self.plain, backward: self.plain)
+        #expect(expectation.matchesProbe(self.probe([microseconds], arrived: 1)) == isAccepted)
     }
 
     @Test("a cut there, a cut back and no cut are told apart by what the receiver counted")
@@ -219,22 +219,22 @@ import Topology
         let untold = self.probe([], arrived: nil)
         let both = self.probe([100_000], arrived: 5)
         let probes = [nothing, oneWay, untold, both]
-        let there = LinkExpectation(forward: self.cut, backward: self.plain)
-        let back = LinkExpectation(forward: self.plain, backward: self.cut)
-        let twice = LinkExpectation(forward: self.cut, backward: self.cut)
-        let none = LinkExpectation(forward: self.plain, backward: self.plain)
-        #expect(probes.map(there.accepts) == [true, false, false, false])
-        #expect(probes.map(back.accepts) == [false, true, false, false])
-        #expect(probes.map(twice.accepts) == [true, false, false, false])
-        #expect(probes.map(none.accepts) == [false, false, false, true])
+        let there = ExpectedLinkBehavior(forward: self.cut, backward: self.plain)
+        let back = ExpectedLinkBehavior(forward: self.plain, backward: self.cut)
+        let twice = ExpectedLinkBehavior(forward: self.cut, backward: self.cut)
+        let none = ExpectedLinkBehavior(forward: self.plain, backward: self.plain)
+        #expect(probes.map(there.matchesProbe) == [true, false, false, false])
+        #expect(probes.map(back.matchesProbe) == [false, true, false, false])
+        #expect(probes.map(twice.matchesProbe) == [true, false, false, false])
+        #expect(probes.map(none.matchesProbe) == [false, false, false, true])
     }
 
     @Test("a link that was cut may be busy with what had to wait, but is no faster than it was")
     func healedCut() {
-        let healed = LinkExpectation(forward: self.plain, backward: self.plain, former: self.cut)
-        #expect(healed.accepts(self.probe([350_000], arrived: 1)))
-        #expect(!healed.accepts(self.probe([50_000], arrived: 1)))
-        #expect(!healed.accepts(self.probe([], arrived: 0)))
+        let healed = ExpectedLinkBehavior(forward: self.plain, backward: self.plain, former: self.cut)
+        #expect(healed.matchesProbe(self.probe([350_000], arrived: 1)))
+        #expect(!healed.matchesProbe(self.probe([50_000], arrived: 1)))
+        #expect(!healed.matchesProbe(self.probe([], arrived: 0)))
     }
 
     @Test(
@@ -247,13 +247,13 @@ import Topology
     func loss(lost: Int, among: Int, isAccepted: Bool) {
         let lossy = LinkSettings(latency: .milliseconds(50), lossPerMillion: 100_000)
         var probe = self.probe([100_000], arrived: 5)
-        let injected = LinkExpectation(forward: lossy, backward: self.plain, former: self.plain)
-        #expect(!injected.accepts(probe), "not measured")
+        let injected = ExpectedLinkBehavior(forward: lossy, backward: self.plain, former: self.plain)
+        #expect(!injected.matchesProbe(probe), "not measured")
         #expect(injected.lossFrames == 500)
-        probe.losses = LossReading(lost: lost, among: among)
-        #expect(injected.accepts(probe) == isAccepted)
-        let healed = LinkExpectation(forward: self.plain, backward: self.plain, former: lossy)
-        #expect(healed.accepts(probe) == (lost <= 1 && among > 0))
+        probe.losses = PacketLossReading(lost: lost, total: among)
+        #expect(injected.matchesProbe(probe) == isAccepted)
+        let healed = ExpectedLinkBehavior(forward: self.plain, backward: self.plain, former: lossy)
+        #expect(healed.matchesProbe(probe) == (lost <= 1 && among > 0))
     }
 
     @Test("a rare loss is looked for in more frames, and never in more than a burst may have")
@@ -261,7 +261,7 @@ import Topology
         let chances: [UInt32] = [0, 1, 1_000, 10_000, 500_000]
         let frames = chances.map { chance in
             let lossy = LinkSettings(lossPerMillion: chance)
-            return LinkExpectation(forward: lossy, backward: .instant, former: .instant).lossFrames
+            return ExpectedLinkBehavior(forward: lossy, backward: .instant, former: .instant).lossFrames
         }
         #expect(frames == [0, 8_000, 8_000, 2_400, 500])
     }
@@ -269,23 +269,23 @@ import Topology
     @Test("a bandwidth is proved by a burst that takes its time, and refuted by a faster one")
     func throughput() {
         let narrow = LinkSettings(latency: .milliseconds(50), bandwidth: 1_000_000)
-        let injected = LinkExpectation(forward: narrow, backward: self.plain, former: self.plain)
-        let healed = LinkExpectation(forward: self.plain, backward: self.plain, former: narrow)
+        let injected = ExpectedLinkBehavior(forward: narrow, backward: self.plain, former: self.plain)
+        let healed = ExpectedLinkBehavior(forward: self.plain, backward: self.plain, former: narrow)
         let readings: [ThroughputReading] = [
             .nothing, .atOnce, .bytesPerSecond(400_000), .bytesPerSecond(900_000),
             .bytesPerSecond(1_100_000), .bytesPerSecond(2_000_000),
         ]
-        func accepted(_ expectation: LinkExpectation) -> [Bool] {
+        func accepted(_ expectation: ExpectedLinkBehavior) -> [Bool] {
             readings.map { reading in
                 var probe = self.probe([100_000], arrived: 5)
                 probe.throughput = reading
-                return expectation.accepts(probe)
+                return expectation.matchesProbe(probe)
             }
         }
         #expect(accepted(injected) == [false, false, false, true, true, false])
         #expect(accepted(healed) == [false, true, false, false, false, true])
-        #expect(!injected.accepts(self.probe([100_000], arrived: 5)), "not measured")
-        let bytes = injected.bandwidthFrameBytes * LinkExpectation.bandwidthFrames
+        #expect(!injected.matchesProbe(self.probe([100_000], arrived: 5)), "not measured")
+        let bytes = injected.bandwidthFrameBytes * ExpectedLinkBehavior.bandwidthFrames
         #expect((300_000...340_000).contains(bytes))
     }
 
@@ -315,8 +315,8 @@ import Topology
     @Test("with loss or a narrow link a probe may be late but never early")
     func unbounded() {
         let lossy = LinkSettings(latency: .milliseconds(50), lossPerMillion: 1)
-        let expectation = LinkExpectation(forward: lossy, backward: self.plain)
-        #expect(expectation.accepts(self.probe([900_000], arrived: 1)))
-        #expect(!expectation.accepts(self.probe([90_000], arrived: 1)))
+        let expectation = ExpectedLinkBehavior(forward: lossy, backward: self.plain)
+        #expect(expectation.matchesProbe(self.probe([900_000], arrived: 1)))
+        #expect(!expectation.matchesProbe(self.probe([90_000], arrived: 1)))
     }
 }

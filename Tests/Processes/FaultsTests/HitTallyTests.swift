@@ -3,7 +3,7 @@ import Faults
 import Testing
 
 @Suite("A fault's hits are summed, or reported as unknown") struct HitTallyTests {
-    private let gateway = RuleSource("the gateway", incarnation: 1)
+    private let gateway = RuleEnforcingProcess("the gateway", incarnation: 1)
 
     private func status(_ id: String, hits: UInt64) -> RuleStatus {
         RuleStatus {
@@ -13,31 +13,31 @@ import Testing
     }
 
     @Test("occurrences add up, and a late poll revives no rule") func occurrences() {
-        var tally = HitTally()
-        tally.confirm(self.gateway, rules: [self.status("f1", hits: 0)], removed: [])
-        tally.confirm(self.gateway, rules: [], removed: [self.status("f1", hits: 80)])
-        tally.refresh(self.gateway, rules: [self.status("f1", hits: 70)])
-        tally.confirm(self.gateway, rules: [], removed: [self.status("f1.2", hits: 30)])
-        let report = tally.report(hasEnded: true)
+        var tally = FaultHitAggregator()
+        tally.recordConfirmedRules(from: self.gateway, rules: [self.status("f1", hits: 0)], removed: [])
+        tally.recordConfirmedRules(from: self.gateway, rules: [], removed: [self.status("f1", hits: 80)])
+        tally.recordPolledCounts(from: self.gateway, rules: [self.status("f1", hits: 70)])
+        tally.recordConfirmedRules(from: self.gateway, rules: [], removed: [self.status("f1.2", hits: 30)])
+        let report = tally.totalHits(hasEnded: true)
         #expect(report.hitCount == 110 && report.hits.count == 100 && report.unknown == nil)
     }
 
     @Test("silence is unknown until the process responds") func silence() {
-        var tally = HitTally()
-        tally.markUnconfirmed(self.gateway, ids: ["f1"])
-        #expect(tally.report(hasEnded: false).hitCount == nil)
-        tally.refresh(self.gateway, rules: [self.status("f1", hits: 2)])
-        #expect(tally.report(hasEnded: false).hitCount == 2)
-        #expect(tally.report(hasEnded: true).hitCount == nil)
+        var tally = FaultHitAggregator()
+        tally.markRulesUnconfirmed(self.gateway, ids: ["f1"])
+        #expect(tally.totalHits(hasEnded: false).hitCount == nil)
+        tally.recordPolledCounts(from: self.gateway, rules: [self.status("f1", hits: 2)])
+        #expect(tally.totalHits(hasEnded: false).hitCount == 2)
+        #expect(tally.totalHits(hasEnded: true).hitCount == nil)
     }
 
     @Test("a restart or a lost final response is unknown permanently") func loss() {
-        for source in [self.gateway, RuleSource("the gateway", incarnation: 2)] {
-            var tally = HitTally()
-            tally.confirm(self.gateway, rules: [self.status("f1", hits: 1)], removed: [])
+        for source in [self.gateway, RuleEnforcingProcess("the gateway", incarnation: 2)] {
+            var tally = FaultHitAggregator()
+            tally.recordConfirmedRules(from: self.gateway, rules: [self.status("f1", hits: 1)], removed: [])
             let removed = source == self.gateway ? [] : [self.status("f1", hits: 0)]
-            tally.confirm(source, rules: [], removed: removed)
-            let report = tally.report(hasEnded: true)
+            tally.recordConfirmedRules(from: source, rules: [], removed: removed)
+            let report = tally.totalHits(hasEnded: true)
             #expect(report.hitCount == nil && report.unknown != nil && report.hits.count == 1)
         }
     }

@@ -13,20 +13,20 @@ import Topology
     private let plain = LinkSettings(latency: .milliseconds(35))
 
     /// Round trips in milliseconds; of five probes, those that are missing were lost.
-    private func probe(_ roundTrips: [UInt64], arrived: Int? = 5) -> LinkProbe {
-        LinkProbe(
+    private func probe(_ roundTrips: [UInt64], arrived: Int? = 5) -> LinkProbeResult {
+        LinkProbeResult(
             roundTrips: roundTrips.map { $0 * 1_000 },
             lost: 5 - roundTrips.count,
             arrived: arrived
         )
     }
 
-    private func tells(from former: LinkSettings, to new: LinkSettings, _ after: LinkProbe) -> Bool
+    private func tells(from former: LinkSettings, to new: LinkSettings, _ after: LinkProbeResult) -> Bool
     {
-        let old = LinkExpectation(forward: former, backward: self.plain)
-        let expectation = LinkExpectation(forward: new, backward: self.plain, former: former)
-        #expect(expectation.accepts(after), "it is as it should be")
-        return expectation.showsChange(after, from: old)
+        let old = ExpectedLinkBehavior(forward: former, backward: self.plain)
+        let expectation = ExpectedLinkBehavior(forward: new, backward: self.plain, former: former)
+        #expect(expectation.matchesProbe(after), "it is as it should be")
+        return expectation.probeShowsChange(after, from: old)
     }
 
     @Test("a cut, unless the link was already cut")
@@ -57,10 +57,10 @@ import Topology
     func bursts() {
         let trips = self.probe([70, 70, 70, 70, 70])
         var after = trips
-        after.losses = LossReading(lost: 50, among: 500)
+        after.losses = PacketLossReading(lost: 50, total: 500)
         let lossy = LinkSettings(latency: self.plain.latency, lossPerMillion: 100_000)
         #expect(self.tells(from: self.plain, to: lossy, after))
-        after.losses = LossReading(lost: 0, among: 8_000)
+        after.losses = PacketLossReading(lost: 0, total: 8_000)
         let rare = LinkSettings(latency: self.plain.latency, lossPerMillion: 10)
         #expect(!self.tells(from: self.plain, to: rare, after))
         after = trips

@@ -5,25 +5,25 @@ import Testing
 
 /// The links between two nodes, probed in the way of the supervisor.
 private struct Pair {
-    var there: Link
-    var back: Link
+    var there: EmulatedLink
+    var back: EmulatedLink
     var now = Instant(nanoseconds: .seconds(1))
 
     private static let frameBytes = 20
 
     init(_ settings: LinkSettings, seed: UInt64) {
-        self.there = Link(settings, seed: 2 * seed)
-        self.back = Link(settings, seed: 2 * seed + 1)
+        self.there = EmulatedLink(settings, seed: 2 * seed)
+        self.back = EmulatedLink(settings, seed: 2 * seed + 1)
     }
 
     mutating func change(to settings: LinkSettings) {
-        self.there.change(to: settings, now: self.now)
-        self.back.change(to: settings, now: self.now)
+        self.there.updateSettings(settings, now: self.now)
+        self.back.updateSettings(settings, now: self.now)
     }
 
-    mutating func probe(_ expectation: LinkExpectation) -> LinkProbe {
+    mutating func probe(_ expectation: ExpectedLinkBehavior) -> LinkProbeResult {
         let end = self.now + .milliseconds(expectation.timeoutMilliseconds)
-        var probe = LinkProbe(roundTrips: [], lost: 0, arrived: 0)
+        var probe = LinkProbeResult(roundTrips: [], lost: 0, arrived: 0)
         for number in 0..<5 {
             let sentAt = self.now + .milliseconds(5 * UInt64(number))
             guard let arrivedAt = self.there.deliveryTime(sentAt: sentAt, size: Self.frameBytes),
@@ -37,7 +37,7 @@ private struct Pair {
         guard !probe.roundTrips.isEmpty else { return probe }
         let bytes = expectation.bandwidthFrameBytes
         if bytes > 0 {
-            let frames = LinkExpectation.bandwidthFrames + 1
+            let frames = ExpectedLinkBehavior.bandwidthFrames + 1
             let meter = self.burst(expectation, frames, size: bytes + Self.frameBytes, span: 0)
             let rate = meter.throughput.map { ThroughputReading.bytesPerSecond($0) } ?? .atOnce
             probe.throughput = meter.count < 2 ? .nothing : rate
@@ -46,27 +46,27 @@ private struct Pair {
             let frames = expectation.lossFrames
             let span = Nanoseconds.milliseconds(700)
             let meter = self.burst(expectation, frames, size: Self.frameBytes, span: span)
-            let (lost, among) = meter.losses(latency: expectation.forward.latency)
-            probe.losses = LossReading(lost: lost, among: among)
+            let (lost, among) = meter.estimateLosses(latency: expectation.forward.latency)
+            probe.losses = PacketLossReading(lost: lost, total: among)
         }
         return probe
     }
 
     /// What of a burst arrives before patience ends.
     private mutating func burst(
-        _ expectation: LinkExpectation,
+        _ expectation: ExpectedLinkBehavior,
         _ frames: Int,
         size: Int,
         span: Nanoseconds
-    ) -> BurstMeter {
-        var meter = BurstMeter()
+    ) -> LinkQualityEstimator {
+        var meter = LinkQualityEstimator()
         let end = self.now + span + expectation.burstTimeout
         for number in 0..<frames {
             let sentAt = self.now + span * UInt64(number) / UInt64(frames)
             guard let at = self.there.deliveryTime(sentAt: sentAt, size: size), at <= end else {
                 continue
             }
-            meter.add(.init(sentAt: sentAt, arrivedAt: at, bytes: size))
+            meter.recordArrival(.init(sentAt: sentAt, arrivedAt: at, bytes: size))
         }
         self.now = end
         return meter
@@ -112,10 +112,10 @@ private struct Pair {
     @Test("all of it, nearly always at the first look", arguments: cases)
     func slow(_ slow: Case) {
         let plain = LinkSettings(latency: .milliseconds(35))
-        let effect = plain.worsened(by: slow.effect)
-        let former = LinkExpectation(forward: plain, backward: plain)
-        let injected = LinkExpectation(forward: effect, backward: effect, former: plain)
-        let healed = LinkExpectation(forward: plain, backward: plain, former: effect)
+        let effect = plain.degraded(by: slow.effect)
+        let former = ExpectedLinkBehavior(forward: plain, backward: plain)
+        let injected = ExpectedLinkBehavior(forward: effect, backward: effect, former: plain)
+        let healed = ExpectedLinkBehavior(forward: plain, backward: plain, former: effect)
         var (accepted, told) = (0, 0)
         for seed in 0..<50 as Range<UInt64> {
             var pair = Pair(plain, seed: seed)
@@ -124,11 +124,11 @@ private struct Pair {
             let start = pair.now
             let after = pair.probe(injected)
             #expect(pair.now.since(start) <= .seconds(35), "a command waits for it")
-            accepted += injected.accepts(after) ? 1 : 0
-            told += injected.showsChange(after, from: former) ? 1 : 0
+            accepted += injected.matchesProbe(after) ? 1 : 0
+            told += injected.probeShowsChange(after, from: former) ? 1 : 0
             pair.change(to: plain)
             let end = pair.probe(healed)
-            #expect(healed.accepts(end), "seed \(seed): \(end.text)")
+            #expect(healed.matchesProbe(end), "seed \(seed): \(end.text)")
         }
         #expect(accepted >= 48, "of 50")
         #expect(slow.isShown ? told >= 30 : told <= 20, "\(told) of 50")
@@ -136,9 +136,9 @@ private struct Pair {
 
     @Test("what is too slow to be seen is not called lost")
     func text() {
-        var probe = LinkProbe(roundTrips: [], lost: 5, arrived: 0)
+        var probe = LinkProbeResult(roundTrips: [], lost: 5, arrived: 0)
         #expect(probe.text == "nothing arrives (5 lost)")
-        probe.timeout = LinkExpectation.timeoutMax
+        probe.timeout = ExpectedLinkBehavior.timeoutMax
         #expect(probe.text == "nothing within 10.0 s")
         probe.roundTrips = [4_000_000, 4_100_000]
         #expect(probe.text == "round trip 4100.0 ms, 5 delayed")

@@ -49,7 +49,7 @@ private final class Cluster {
                     open.insert(node)
                     return nil
                 }
-                self.fronts[node].setLeaderHint(id, note())
+                self.fronts[node].setLeaderHint(for: id, to: note())
             }
         }
         try #require(open.count == nodes.count)
@@ -63,7 +63,7 @@ private final class Cluster {
     func send(_ operation: String, _ body: String) throws -> FakeClient {
         let client = FakeClient(port: self.gateway?.port ?? 0, on: self.loop)
         let count = self.received.count
-        client.send(HTTPRequestBuilder.dynamoDB(operation, host: "h").bytes(body: Array(body.utf8)))
+        client.send(HTTPRequestBuilder.dynamoDB(operation, host: "h").serialize(body: Array(body.utf8)))
         try #require(self.loop.run { self.received.count > count })
         return client
     }
@@ -119,7 +119,7 @@ private func hint(_ tokens: ClosedRange<UInt64>, attribute: String = "pk") -> Le
     func leaderRouting() throws {
         let cluster = try Cluster(nodes: 3)
         try cluster.call("DeleteItem", Cluster.key("a")) { node, id in
-            cluster.fronts[node].setLeaderHint(id, hint(0...UInt64.max))
+            cluster.fronts[node].setLeaderHint(for: id, to: hint(0...UInt64.max))
         }
         func nodes(_ operation: String, _ members: String = "") throws -> Set<Int> {
             Set(try (0..<6).map { try cluster.call(operation, Cluster.key("k\($0)", members)) })
@@ -134,16 +134,16 @@ private func hint(_ tokens: ClosedRange<UInt64>, attribute: String = "pk") -> Le
         var stream: [UInt8] = []
         for slot in 0..<3 {
             [UInt8](repeating: 7, count: slot).withUnsafeBytes {
-                ChannelFrame.append(slot: slot, code: 200 + slot, prefix: $0, to: &stream) {
+                MultiplexedFrame.append(slot: slot, code: 200 + slot, prefix: $0, to: &stream) {
                     $0 += [UInt8](repeating: 9, count: 2 * slot)
                 }
             }
         }
         for cut in 0...stream.count {
-            var (reader, seen) = (ChannelReader(payloadBytesMax: 4), [[Int]]())
+            var (reader, seen) = (MultiplexedFrameReader(payloadBytesMax: 4), [[Int]]())
             for piece in [stream[..<cut], stream[cut...]] {
                 let isValid = piece.withUnsafeBytes {
-                    reader.read($0) { frame in
+                    reader.readFrames($0) { frame in
                         seen.append(
                             [frame.slot, frame.code]
                                 + (Array(frame.prefix) + frame.payload).map(Int.init)
@@ -165,8 +165,8 @@ private func hint(_ tokens: ClosedRange<UInt64>, attribute: String = "pk") -> Le
         ] as [[UInt8]]
     )
     func malformed(header: [UInt8]) {
-        var reader = ChannelReader(payloadBytesMax: 4)
-        let isValid = header.withUnsafeBytes { reader.read($0) { _ in true } }
+        var reader = MultiplexedFrameReader(payloadBytesMax: 4)
+        let isValid = header.withUnsafeBytes { reader.readFrames($0) { _ in true } }
         #expect(!isValid)
     }
 
@@ -177,23 +177,23 @@ private func hint(_ tokens: ClosedRange<UInt64>, attribute: String = "pk") -> Le
             (#"{"B":"AAEC"}"#, [0, 1, 2]),
         ]
         for (value, bytes) in keys {
-            let token = ItemKey.token(of: bytes[...])
+            let token = ItemKey.hashToken(of: bytes[...])
             var cache = LeaderCache()
             func leader(_ table: String = "music") -> Int? {
                 let body = #"{"TableName":"\#(table)","Item":{"a":{"L":[]},"pk":\#(value)}}"#
-                return Array(body.utf8).withUnsafeBytes { cache.leader(ofBody: $0, isRead: false) }
+                return Array(body.utf8).withUnsafeBytes { cache.findLeader(forRequestBody: $0, isRead: false) }
             }
-            cache.record(hint(token + 1...UInt64.max), node: 0)
-            cache.record(hint(0...token - 1), node: 1)
+            cache.recordHint(hint(token + 1...UInt64.max), node: 0)
+            cache.recordHint(hint(0...token - 1), node: 1)
             #expect(leader() == nil)
-            cache.record(hint(token...token), node: 2)
+            cache.recordHint(hint(token...token), node: 2)
             #expect(leader() == 2)
             #expect(leader("other") == nil)
             // A merge replaces the ranges that it covers.
-            cache.record(hint(1...UInt64.max), node: 3)
+            cache.recordHint(hint(1...UInt64.max), node: 3)
             #expect(leader() == 3)
             // The table was created again with another key.
-            cache.record(hint(0...UInt64.max, attribute: "id"), node: 4)
+            cache.recordHint(hint(0...UInt64.max, attribute: "id"), node: 4)
             #expect(leader() == nil)
         }
     }

@@ -6,7 +6,7 @@ import TestSupport
 import Testing
 
 @Suite("What the gateway bears from clients") struct ClientTests {
-    private static let plain = HTTPRequestBuilder.dynamoDB("GetItem", host: "h").bytes(body: [])
+    private static let plain = HTTPRequestBuilder.dynamoDB("GetItem", host: "h").serialize(body: [])
 
     @Test("a request that does not become whole ends its connection, a silent one stays")
     func unfinished() throws {
@@ -151,7 +151,7 @@ import Testing
             limits.downAfter = 60_000_000_000
         }
         let long = HTTPRequestBuilder.dynamoDB("PutItem", host: "h")
-            .bytes(body: [UInt8](repeating: 0x20, count: 2_500))
+            .serialize(body: [UInt8](repeating: 0x20, count: 2_500))
         let (first, second, short) = (world.client(), world.client(), world.client())
         first.send(Array(long.dropLast()))
         _ = try world.status()
@@ -177,7 +177,7 @@ import Testing
             limits.downAfter = 60_000_000_000
         }
         let long = HTTPRequestBuilder.dynamoDB("PutItem", host: "h")
-            .bytes(body: [UInt8](repeating: 0x20, count: 2_500))
+            .serialize(body: [UInt8](repeating: 0x20, count: 2_500))
         world.west[0].behaviour = .hang
         let port = world.gateway.port(of: "eu-west-1")
         let (first, second) = (world.client(port: port), world.client(port: port))
@@ -270,7 +270,7 @@ import Testing
         for latency in ["18446744073709551615", "600000001", "-1", "1.5", "\"x\""] {
             let client = world.client()
             client.send(
-                HTTPRequestBuilder.control("POST", "/_atoll/endpoint", host: "x").bytes(
+                HTTPRequestBuilder.controlRequest("POST", "/_atoll/endpoint", host: "x").serialize(
                     body: Array("{\"region\":\"us-east-1\",\"latencyUs\":\(latency)}".utf8)
                 )
             )

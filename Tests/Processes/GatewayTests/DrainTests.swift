@@ -18,8 +18,8 @@ import Testing
     private func drain(_ node: String, ms: Int, _ world: World) throws -> FakeClient.Response {
         let client = world.client()
         let body: JSONValue = ["node": .string(node), "ms": .integer(ms)]
-        let request = HTTPRequestBuilder.control("POST", "/_atoll/drain", host: "x")
-        client.send(request.bytes(body: body.serialized()))
+        let request = HTTPRequestBuilder.controlRequest("POST", "/_atoll/drain", host: "x")
+        client.send(request.serialize(body: body.serialized()))
         try #require(world.wait { !client.responses.isEmpty })
         return client.responses[0]
     }

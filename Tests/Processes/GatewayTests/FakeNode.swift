@@ -81,7 +81,7 @@ final class FakeNode {
             parser.append(bytes)
             while let request = try? parser.next() {
                 let path = parser.bytes[request.path]
-                if let onChannel = self.onChannel, path.elementsEqual(ChannelFrame.path.utf8) {
+                if let onChannel = self.onChannel, path.elementsEqual(MultiplexedFrame.path.utf8) {
                     tcp.write(Response(200, "").bytes)
                     return onChannel(tcp)
                 }
@@ -95,8 +95,8 @@ final class FakeNode {
                 case .echo, .die:
                     let name = isHealthCheck ? self.heartbeat : "\(self.name):"
                     let body = Array(name.utf8) + parser.bytes[request.body]
-                    tcp.append {
-                        self.writer.append(ResponseHead(status: 200), body: body, to: &$0)
+                    tcp.appendOutput {
+                        self.writer.appendResponse(ResponseHead(status: 200), body: body, to: &$0)
                     }
                 }
             }
@@ -140,6 +140,6 @@ extension FakeClient {
                     + "SignedHeaders=host, Signature=0"
             )
         }
-        self.send(builder.bytes(body: Array(body.utf8)))
+        self.send(builder.serialize(body: Array(body.utf8)))
     }
 }

@@ -45,7 +45,7 @@ import Testing
     @Test("GET / says healthy, for the port's region")
     func healthy() throws {
         let world = try World()
-        let bytes = HTTPRequestBuilder(method: "GET", target: "/", host: "x").bytes()
+        let bytes = HTTPRequestBuilder(method: "GET", target: "/", host: "x").serialize()
         let shared = world.client()
         let west = world.client(port: world.gateway.port(of: "eu-west-1"))
         shared.send(bytes)
@@ -384,9 +384,9 @@ import Testing
             let target = "/_atoll/endpoint"
             let builder =
                 isControl
-                ? HTTPRequestBuilder.control("POST", target, host: "x")
+                ? HTTPRequestBuilder.controlRequest("POST", target, host: "x")
                 : HTTPRequestBuilder(method: "POST", target: target, host: "x")
-            client.send(builder.bytes(body: Array(body.utf8)))
+            client.send(builder.serialize(body: Array(body.utf8)))
             try #require(world.wait { client.responses.count == 1 })
             return client.responses[0]
         }

@@ -129,7 +129,7 @@ final class Recording {
 
     private func isHealthy() throws -> Bool {
         let client = FakeClient(port: self.gateway.port, on: self.loop)
-        client.send(HTTPRequestBuilder.control("GET", "/_atoll/status", host: "x").bytes())
+        client.send(HTTPRequestBuilder.controlRequest("GET", "/_atoll/status", host: "x").serialize())
         try #require(self.wait { !client.responses.isEmpty })
         client.tcp?.abort()
         let response = client.responses[0].body
@@ -143,7 +143,7 @@ final class Recording {
     func ask(_ operation: String, _ body: String) throws -> FakeClient.Response {
         let client = FakeClient(port: self.gateway.port, on: self.loop)
         client.send(
-            HTTPRequestBuilder.dynamoDB(operation, host: "x").bytes(body: Array(body.utf8))
+            HTTPRequestBuilder.dynamoDB(operation, host: "x").serialize(body: Array(body.utf8))
         )
         try #require(self.wait { !client.responses.isEmpty || client.isClosed })
         return try #require(client.responses.first)
@@ -169,7 +169,7 @@ private let getK =
         #expect(try recording.ask("GetItem", getK).status == 200)
         var history = try recording.history()
         #expect(history.header.regions == ["eu-west-1", "us-east-1"])
-        let (w7, w9) = (history.names.write("w7"), history.names.write("w9"))
+        let (w7, w9) = (history.names.internWrite("w7"), history.names.internWrite("w9"))
         guard history.events.count == 4, case .invoke(let put) = history.events[0],
             case .ok(let done) = history.events[1], case .invoke(let get) = history.events[2],
             case .ok(let read) = history.events[3]
@@ -178,7 +178,7 @@ private let getK =
             return
         }
         #expect(put.write == w9 && put.region == 1 && put.operation == .put)
-        #expect(history.names.display(put.key) == "tab/k")
+        #expect(history.names.displayName(put.key) == "tab/k")
         #expect(done.timestamp == HistoryTimestamp(18, 1) && done.write == .write(w9))
         #expect(get.isConsistent && get.client != put.client && get.time >= done.time)
         #expect(read.write == .write(w7) && read.timestamp == HistoryTimestamp(17, 1))
@@ -214,7 +214,7 @@ private let getK =
         let update = "{\"TableName\":\"tab\",\"Key\":{\"pk\":{\"S\":\"k\"}}}"
         #expect(try recording.ask("UpdateItem", update).status == 200)
         var history = try recording.history()
-        let first = history.names.write("operation-1")
+        let first = history.names.internWrite("operation-1")
         guard history.events.count == 4, case .invoke(let put) = history.events[0],
             case .invoke(let after) = history.events[2], case .ok(let done) = history.events[3]
         else {
@@ -243,7 +243,7 @@ private let getK =
             + "\"ConditionExpression\":\"attribute_not_exists(pk)\"}"
         #expect(try recording.ask("DeleteItem", body).status == 400)
         var history = try recording.history()
-        let w7 = history.names.write("w7")
+        let w7 = history.names.internWrite("w7")
         guard history.events.count == 2, case .invoke(let delete) = history.events[0],
             case .fail(let rejection) = history.events[1]
         else {
@@ -251,8 +251,8 @@ private let getK =
             return
         }
         #expect(delete.condition == .exists(false))
-        #expect(delete.write.map { history.names.display($0) } == "operation-1")
-        #expect(history.names.display(rejection.error) == FailedOperation.conditionFailed)
+        #expect(delete.write.map { history.names.displayName($0) } == "operation-1")
+        #expect(history.names.displayName(rejection.error) == FailedOperation.conditionFailed)
         #expect(rejection.previous == .write(w7))
     }
 
@@ -301,16 +301,16 @@ private let getK =
             return
         }
         let names = history.names
-        #expect(request.index.map { names.display($0) } == "by-n")
-        #expect(names.display(request.order) == "SN")
-        #expect(request.prefix.map { names.display($0) } == "x" && request.limit == 1)
+        #expect(request.index.map { names.displayName($0) } == "by-n")
+        #expect(names.displayName(request.keyTypes) == "SN")
+        #expect(request.prefix.map { names.displayName($0) } == "x" && request.limit == 1)
         #expect(request.isBackward && !request.isConsistent && !request.isPartial)
         #expect(
-            request.range?.relation == .more && request.range.map { names.display($0.from) } == "1"
+            request.range?.relation == .more && request.range.map { names.displayName($0.from) } == "1"
         )
-        #expect(names.display(row.key) == "tab/k" && row.indexKey.map { names.display($0) } == "x|1.5")
-        #expect(row.write.name.map { names.display($0) } == "w7")
-        #expect(end.last.map { names.display($0) } == "k|x|1.5")
+        #expect(names.displayName(row.key) == "tab/k" && row.indexKey.map { names.displayName($0) } == "x|1.5")
+        #expect(row.write.name.map { names.displayName($0) } == "w7")
+        #expect(end.last.map { names.displayName($0) } == "k|x|1.5")
     }
 
     @Test("a count shows no rows, and so it says nothing")
@@ -400,7 +400,7 @@ private let getK =
             Issue.record("\(history.events)")
             return
         }
-        #expect(history.names.display(made.table) == "tab")
+        #expect(history.names.displayName(made.table) == "tab")
         #expect(made.region == 1 && made.origin == nil)
         #expect(replica.region == 0 && replica.origin == 1 && replica.table == made.table)
     }
@@ -418,7 +418,7 @@ private let getK =
             Issue.record("\(history.events)")
             return
         }
-        #expect(history.names.display(rejection.error) == "ServiceUnavailableException")
+        #expect(history.names.displayName(rejection.error) == "ServiceUnavailableException")
     }
 
     @Test("remarks of faults lie between the operations, and only programs may make them")
@@ -429,9 +429,9 @@ private let getK =
             let client = FakeClient(port: recording.gateway.port, on: recording.loop)
             let builder =
                 isControl
-                ? HTTPRequestBuilder.control("POST", "/_atoll/remark", host: "x")
+                ? HTTPRequestBuilder.controlRequest("POST", "/_atoll/remark", host: "x")
                 : HTTPRequestBuilder(method: "POST", target: "/_atoll/remark", host: "x")
-            client.send(builder.bytes(body: body))
+            client.send(builder.serialize(body: body))
             #expect(recording.wait { !client.responses.isEmpty })
             #expect(client.responses.map(\.status) == [isControl ? 200 : 403])
         }
@@ -440,7 +440,7 @@ private let getK =
             Issue.record("\(history.events)")
             return
         }
-        #expect(history.names.display(logEvent.text) == "f1: kill a")
+        #expect(history.names.displayName(logEvent.text) == "f1: kill a")
     }
 
     @Test("equal stamps of different items are different versions")
@@ -468,7 +468,7 @@ private let getK =
         builder.setHeader("Content-Encoding", "gzip")
         builder.setHeader("Accept-Encoding", "gzip")
         let client = FakeClient(port: recording.gateway.port, on: recording.loop)
-        client.send(builder.bytes(body: body))
+        client.send(builder.serialize(body: body))
         #expect(recording.wait { client.responses.count == 1 })
         // The gateway's `identity` replaces what the client accepts.
         #expect(recording.nodes.flatMap(\.acceptedEncodings).last == "")
@@ -488,7 +488,7 @@ private let getK =
         let gateway = Gateway(.init(port: 0, regions: [region], limits: .forFakeNodes), on: loop)
         try gateway.start()
         let client = FakeClient(port: gateway.port, on: loop)
-        client.send(HTTPRequestBuilder.dynamoDB("GetItem", host: "x").bytes(body: [0x7B, 0x7D]))
+        client.send(HTTPRequestBuilder.dynamoDB("GetItem", host: "x").serialize(body: [0x7B, 0x7D]))
         #expect(loop.run { client.responses.count == 1 })
         #expect(node.historyHeaders.allSatisfy { !$0 })
     }
@@ -499,7 +499,7 @@ private let getK =
         partitionKey: KeyAttribute(name: Array("pk".utf8), type: .string)
     )
 
-    private static func text(_ text: String) -> ExpressionText {
+    private static func text(_ text: String) -> TokenizedExpression {
         let names = [("#w", "w"), ("#p", "pk")].map {
             NameBinding(placeholder: Array($0.0.utf8), name: Array($0.1.utf8))
         }
@@ -511,7 +511,7 @@ private let getK =
             names: names,
             values: values.map { ValueBinding(placeholder: Array($0.0.utf8), value: $0.1) }
         )
-        return ExpressionText(Array(text.utf8), bindings)
+        return TokenizedExpression(Array(text.utf8), bindings)
     }
 
     @Test(
@@ -535,6 +535,6 @@ private let getK =
         ]
     )
     func condition(text: String, condition: RecordedCondition) {
-        #expect(Self.text(text).condition(Self.schema) == condition)
+        #expect(Self.text(text).parseCondition(schema: Self.schema) == condition)
     }
 }

@@ -15,8 +15,8 @@ import Testing
     }
 
     private func post(_ path: String, _ body: JSONValue, _ world: World) throws -> JSONValue {
-        let request = HTTPRequestBuilder.control("POST", path, host: "x")
-        let response = try self.send(request.bytes(body: body.serialized()), world)
+        let request = HTTPRequestBuilder.controlRequest("POST", path, host: "x")
+        let response = try self.send(request.serialize(body: body.serialized()), world)
         return try JSONValue(parsing: Array(response.body.utf8))
     }
 
@@ -26,7 +26,7 @@ import Testing
 
     private func status(_ operation: String, _ body: JSONValue, _ world: World) throws -> Int {
         let request = HTTPRequestBuilder.dynamoDB(operation, host: "x")
-        return try self.send(request.bytes(body: body.serialized()), world).status
+        return try self.send(request.serialize(body: body.serialized()), world).status
     }
 
     private static let put: JSONValue = ["TableName": "shop", "Item": ["pk": ["S": "a"]]]
@@ -37,10 +37,10 @@ import Testing
         let rule: JSONValue = ["id": "f1", "effect": "error", "selector": ["nth": 2]]
         _ = try self.set([rule], world)
         #expect(try self.status("PutItem", Self.put, world) == 200)
-        #expect(try self.set([rule], world).list("rules").first?["matched"] == 1)
+        #expect(try self.set([rule], world).arrayMember("rules").first?["matched"] == 1)
         #expect(try self.set([rule, rule], world)["rules"] == nil)
         #expect(try self.status("PutItem", Self.put, world) == 500)
-        #expect(try self.set([], world).list("removed").first?["hitCount"] == 1)
+        #expect(try self.set([], world).arrayMember("removed").first?["hitCount"] == 1)
     }
 
     @Test("a write beyond the limit of late writes is served normally") func limit() throws {
@@ -59,7 +59,7 @@ import Testing
         #expect(try self.status("PutItem", Self.put, world) == 500)
         #expect(try self.status("PutItem", Self.put, world) == 200)
         #expect(puts == 1)
-        let removed = try self.set([], world).list("removed").first
+        let removed = try self.set([], world).arrayMember("removed").first
         #expect(removed?["skipReason"] == "too many late writes are waiting")
         #expect(puts == 2)
     }

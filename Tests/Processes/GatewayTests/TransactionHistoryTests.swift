@@ -54,8 +54,8 @@ private let otherKey = key.replacing(#"{"S":"k"}"#, with: #"{"S":"c"}"#)
         #expect(invocations.map(\.operation) == [.put, .update, .get])
         #expect(invocations.map(\.isConsistent) == [false, false, true])
         #expect(invocations[2].condition == .exists(false))
-        let (w7, w9) = (history.names.write("w,7"), history.names.write("w9"))
-        let own = history.names.write("operation-2")
+        let (w7, w9) = (history.names.internWrite("w,7"), history.names.internWrite("w9"))
+        let own = history.names.internWrite("operation-2")
         let ends = self.ends(history)
         guard case .ok(let put) = ends[0], case .ok(let update) = ends[1],
             case .ok(let check) = ends[2]
@@ -86,12 +86,12 @@ private let otherKey = key.replacing(#"{"S":"k"}"#, with: #"{"S":"c"}"#)
             if case .fail(let rejection) = event { rejection } else { nil }
         }
         #expect(
-            rejections.map { history.names.display($0.error) } == [
+            rejections.map { history.names.displayName($0.error) } == [
                 "TransactionCanceledException", "TransactionCanceledException",
                 FailedOperation.conditionFailed,
             ]
         )
-        let w7 = history.names.write("w7")
+        let w7 = history.names.internWrite("w7")
         #expect(rejections.map(\.previous) == [.unknown, .unknown, .write(w7)])
     }
 
@@ -141,7 +141,7 @@ private let otherKey = key.replacing(#"{"S":"k"}"#, with: #"{"S":"c"}"#)
         let reads = self.ends(history).compactMap { event in
             if case .ok(let completion) = event { completion } else { nil }
         }
-        let w7 = history.names.write("w7")
+        let w7 = history.names.internWrite("w7")
         #expect(reads.map(\.write) == [.write(w7), .nothing, .unknown])
         #expect(reads.map(\.timestamp?.time) == [17, 18, 19])
     }

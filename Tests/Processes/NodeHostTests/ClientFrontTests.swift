@@ -85,11 +85,11 @@ private final class World {
 
     static func operation(_ name: String, _ members: String = "") -> [UInt8] {
         HTTPRequestBuilder.dynamoDB(name, host: "h")
-            .bytes(body: Array((#"{"TableName":"music""# + members + "}").utf8))
+            .serialize(body: Array((#"{"TableName":"music""# + members + "}").utf8))
     }
 
     static func get(_ path: String) -> [UInt8] {
-        HTTPRequestBuilder(method: "GET", target: path, host: "h").bytes()
+        HTTPRequestBuilder(method: "GET", target: path, host: "h").serialize()
     }
 }
 
@@ -234,14 +234,14 @@ private final class World {
     func behindTheLast() throws {
         let world = try World()
         let client = world.client()
-        let operation = HTTPRequestBuilder.dynamoDB("ListTables", host: "h").bytes(
+        let operation = HTTPRequestBuilder.dynamoDB("ListTables", host: "h").serialize(
             body: Array("{}".utf8)
         )
         let last = "GET /_atoll/last HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n"
         client.send(Array(last.utf8) + operation)
         #expect(world.wait { world.requests.count == 1 })
         client.send(operation)
-        world.loop.timer(afterNanoseconds: 5_000_000) { world.respond(0, "done") }
+        world.loop.startTimer(afterNanoseconds: 5_000_000) { world.respond(0, "done") }
         #expect(world.wait { client.isClosed })
         #expect(client.responses.map(\.body) == ["done"])
         #expect(world.operations == 0)
@@ -254,7 +254,7 @@ private final class World {
         client.send(World.get("/_atoll/slow") + Array("nonsense\r\n".utf8))
         #expect(world.wait { world.requests.count == 1 })
         client.send(Array("more\r\n".utf8))
-        world.loop.timer(afterNanoseconds: 5_000_000) { world.respond(0, "slow") }
+        world.loop.startTimer(afterNanoseconds: 5_000_000) { world.respond(0, "slow") }
         #expect(world.wait { client.isClosed })
         #expect(client.responses.map(\.status) == [200, 400])
     }

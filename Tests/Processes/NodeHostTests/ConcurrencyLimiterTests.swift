@@ -16,7 +16,7 @@ import Testing
     deinit { try? FileManager.default.removeItem(atPath: self.path) }
 
     private func node(lease: UInt64 = 600_000_000_000) -> ConcurrencyLimiter {
-        ConcurrencyLimiter(self.loop, TicketFolder(path: self.path, runningLease: lease)) {
+        ConcurrencyLimiter(self.loop, FileSemaphore(path: self.path, runningLease: lease)) {
             [unowned self] in !self.leaseless.contains($0)
         }
     }
@@ -81,7 +81,7 @@ import Testing
     }
 
     @Test("without a usable folder, each node still keeps the limit") func noFolder() {
-        let node = ConcurrencyLimiter(self.loop, TicketFolder(path: "/dev/null/x")) { _ in true }
+        let node = ConcurrencyLimiter(self.loop, FileSemaphore(path: "/dev/null/x")) { _ in true }
         self.call(1, on: node)
         self.call(2, on: node)
         #expect(self.begun == [1])

@@ -7,12 +7,12 @@ import Topology
 @Suite("What control requests may ask of links and clocks") struct ControlSettingsTests {
     private static func link(_ members: String) throws -> LinkSettings {
         let body = Array("{\"links\":[{\"from\":\"a\",\(members)}]}".utf8)
-        let request = try NodeAPI.setLinks.decode(path: "", query: [], body: body)
+        let request = try NodeAPI.setLinks.decodeRequest(path: "", query: [], body: body)
         return try LinkSettings(try #require(request.links?.first))
     }
 
     private static func clock(_ body: String) throws -> ClockSettings {
-        try ClockSettings(NodeAPI.setClock.decode(path: "", query: [], body: Array(body.utf8)))
+        try ClockSettings(NodeAPI.setClock.decodeRequest(path: "", query: [], body: Array(body.utf8)))
     }
 
     @Test func links() throws {
@@ -68,14 +68,14 @@ import Topology
     @Test("a clock never overflows, whatever it is set to")
     func clockArithmetic() {
         var clock = SkewedClock(ClockSettings(offsetNanoseconds: .max, driftPPM: .max))
-        #expect(clock.now(.max).nanoseconds == UInt64(Int64.max))
-        clock.set(ClockSettings(offsetNanoseconds: .min, driftPPM: .min), monotonic: 1)
-        #expect(clock.now(.max).nanoseconds == 0)
-        clock.set(ClockSettings(offsetNanoseconds: 0, driftPPM: 1_000), monotonic: 1_000_000_000)
+        #expect(clock.now(monotonic: .max).nanoseconds == UInt64(Int64.max))
+        clock.setSkew(ClockSettings(offsetNanoseconds: .min, driftPPM: .min), monotonic: 1)
+        #expect(clock.now(monotonic: .max).nanoseconds == 0)
+        clock.setSkew(ClockSettings(offsetNanoseconds: 0, driftPPM: 1_000), monotonic: 1_000_000_000)
         let exact = SkewedClock(.exact)
-        let before = exact.now(1).nanoseconds
-        let later = clock.now(1_001_000_000_000).nanoseconds
-        let after = exact.now(1).nanoseconds
+        let before = exact.now(monotonic: 1).nanoseconds
+        let later = clock.now(monotonic: 1_001_000_000_000).nanoseconds
+        let after = exact.now(monotonic: 1).nanoseconds
         #expect(later >= before + 1_000_000_000 && later <= after + 1_000_000_000)
     }
 }

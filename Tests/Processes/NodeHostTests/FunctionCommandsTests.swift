@@ -11,7 +11,7 @@ import Testing
         var answered: [UInt64] = []
         let commands = TriggerCommandRunner(
             loop,
-            FunctionFiles("/nonexistent"),
+            TriggerFunctionFiles("/nonexistent"),
             environment: [],
             mayBegin: { leased.contains($0) },
             onResult: { call, _ in answered.append(call) }

@@ -13,21 +13,21 @@ import Testing
     @Test("they wait while the stream to their node is full; nothing else does")
     func backlog() throws {
         let loop = try EventLoop()
-        var backlog = PeerAdmissionLanes.backlogBytesMax + 1
-        let lanes = PeerAdmissionLanes(loop, nodes: 2, bytesRead: { 0 }) { $0.index == 0 ? backlog : 0 }
+        var backlog = PeerAdmissionControl.backlogBytesMax + 1
+        let lanes = PeerAdmissionControl(loop, nodes: 2, bytesRead: { 0 }) { $0.index == 0 ? backlog : 0 }
         let read = PartitionWork.read(keys: [], isConsistent: true)
         let heartbeat = Message.heartbeat(sentAt: .zero, boot: 1)
-        #expect(lanes.lane(of: .message(heartbeat, from: NodeID(0))) == nil)
-        #expect(lanes.lane(of: Self.work(.shards, from: 0)) == nil)
-        #expect(lanes.lane(of: Self.work(read, from: 1))?.tryEnter() == true)
-        let lane = try #require(lanes.lane(of: Self.work(read, from: 0)))
-        #expect(!lane.tryEnter())
+        #expect(lanes.queue(for: .message(heartbeat, from: NodeID(0))) == nil)
+        #expect(lanes.queue(for: Self.work(.shards, from: 0)) == nil)
+        #expect(lanes.queue(for: Self.work(read, from: 1))?.tryAdmit() == true)
+        let lane = try #require(lanes.queue(for: Self.work(read, from: 0)))
+        #expect(!lane.tryAdmit())
         var done: [Int] = []
         for number in 0..<3 { lane.enqueue { _ in done.append(number) } }
         #expect(loop.run { loop.turn > 5 })
         #expect(done.isEmpty)
         backlog = 0
-        #expect(!lane.tryEnter(), "nothing overtakes what waits")
+        #expect(!lane.tryAdmit(), "nothing overtakes what waits")
         #expect(loop.run { done == [0, 1, 2] })
     }
 }

@@ -24,7 +24,7 @@ private final class World {
 
     static let key: UInt64 = 0xC1
 
-    init(latency: Nanoseconds = 0, formats: Formats = .own) throws {
+    init(latency: Nanoseconds = 0, formats: FormatVersions = .own) throws {
         let loop = try EventLoop()
         let seen = Seen()
         self.loop = loop
@@ -88,14 +88,14 @@ private final class World {
         return client
     }
 
-    func hello(_ node: UInt16, _ formats: Formats = .own) -> [UInt8] {
-        FrameFormat.hello(from: NodeID(node), clusterKey: Self.key, formats: formats)
+    func hello(_ node: UInt16, _ formats: FormatVersions = .own) -> [UInt8] {
+        FrameFormat.encodeHello(from: NodeID(node), clusterKey: Self.key, formats: formats)
     }
 
     func frame(_ message: Message, ahead: Nanoseconds = 0) -> [UInt8] {
         var bytes: [UInt8] = []
         let sentAt = Instant(nanoseconds: self.loop.now + ahead)
-        FrameFormat.append(message, sentAt: sentAt, to: &bytes)
+        FrameFormat.appendFrame(message, sentAt: sentAt, to: &bytes)
         return bytes
     }
 
@@ -139,12 +139,12 @@ private final class World {
         let world = try World()
         let sender = NodeID(1)
         let narrow = LinkSettings(latency: .milliseconds(1), bandwidth: 1)
-        world.network.setLink(from: sender, narrow)
+        world.network.setLinkSettings(from: sender, to: narrow)
         let stream = world.stream(world.hello(1) + world.probe(1) + world.probe(2))
         #expect(world.wait { world.events == ["1 connected"] })
         // Both have arrived here, and would be delivered in a minute.
         stream.send(world.probe(3))
-        world.network.setLink(from: sender, .instant)
+        world.network.setLinkSettings(from: sender, to: .instant)
         #expect(world.wait { world.events.count == 4 })
         #expect(world.events == ["1 connected", "1 says 1", "1 says 2", "1 says 3"])
     }
@@ -175,7 +175,7 @@ private final class World {
     @Test("what is no stream of this cluster is refused")
     func foreign() throws {
         let world = try World()
-        let other = world.stream(FrameFormat.hello(from: NodeID(1), clusterKey: 5))
+        let other = world.stream(FrameFormat.encodeHello(from: NodeID(1), clusterKey: 5))
         let browser = world.stream(Array("GET / HTTP/1.1\r\nHost: h\r\n\r\n".utf8))
         #expect(world.wait { other.isClosed && browser.isClosed })
         #expect(
@@ -185,10 +185,10 @@ private final class World {
 
     @Test("who cannot read what this node holds, or holds what it cannot read, is refused by name")
     func otherFormats() throws {
-        let world = try World(formats: Formats(oldest: 10, written: 11, newest: 11))
+        let world = try World(formats: FormatVersions(oldest: 10, written: 11, newest: 11))
         let others = [(10, 12, 12), (10, 10, 10)] as [(UInt16, UInt16, UInt16)]
         for (oldest, written, newest) in others {
-            let formats = Formats(oldest: oldest, written: written, newest: newest)
+            let formats = FormatVersions(oldest: oldest, written: written, newest: newest)
             let stream = world.stream(world.hello(1, formats) + world.probe(1))
             #expect(world.wait { stream.isClosed })
         }
@@ -206,12 +206,12 @@ private final class World {
 
     @Test("the format of a stream is the latest that both have, once the other has answered")
     func agreement() throws {
-        let world = try World(formats: Formats(oldest: 10, written: 10, newest: 12))
-        let agreed = { [1, 2].compactMap { world.network.format(with: NodeID($0)) }.sorted() }
+        let world = try World(formats: FormatVersions(oldest: 10, written: 10, newest: 12))
+        let agreed = { [1, 2].compactMap { world.network.negotiatedFormat(with: NodeID($0)) }.sorted() }
         #expect(world.wait { world.dialled.count == 2 } && agreed() == [])
         for (dialled, newest) in zip(world.dialled, [11, 14] as [UInt16]) {
             dialled.stream.write(
-                FrameFormat.helloResponse(Formats(oldest: 10, written: 10, newest: newest))
+                FrameFormat.encodeHelloResponse(FormatVersions(oldest: 10, written: 10, newest: newest))
             )
         }
         #expect(world.wait { agreed() == [11, 12] })
@@ -223,7 +223,7 @@ private final class World {
     func withheld() throws {
         let world = try World()
         let news = Message.capacity(
-            CapacityUpdate(.spending, [.init(TableID(4), .read, total: 5, peak: 0)])
+            TokenBucketSyncMessage(.spending, [.init(TableID(4), .read, total: 5, peak: 0)])
         )
         let reading = Message.clockReading(at: .zero, wall: WallTime(nanoseconds: 1))
         let probe = Message.probe(id: 1, sentAt: .zero)
@@ -235,17 +235,17 @@ private final class World {
         }
         func stream(_ messages: [Message]) -> [UInt8] {
             var bytes = world.hello(0)
-            for message in messages { FrameFormat.append(message, sentAt: .zero, to: &bytes) }
+            for message in messages { FrameFormat.appendFrame(message, sentAt: .zero, to: &bytes) }
             return bytes
         }
         #expect(world.wait { world.dialled.count == 2 })
         sendAll()
         for (dialled, newest) in zip(world.dialled, [12, 13] as [UInt16]) {
             dialled.stream.write(
-                FrameFormat.helloResponse(Formats(oldest: 10, written: 10, newest: newest))
+                FrameFormat.encodeHelloResponse(FormatVersions(oldest: 10, written: 10, newest: newest))
             )
         }
-        let agreed = { [1, 2].compactMap { world.network.format(with: NodeID($0)) }.sorted() }
+        let agreed = { [1, 2].compactMap { world.network.negotiatedFormat(with: NodeID($0)) }.sorted() }
         #expect(world.wait { agreed() == [12, 13] })
         sendAll()
         let expected = [stream([probe, reading, probe]), stream([probe, news, reading, probe])]
@@ -254,14 +254,14 @@ private final class World {
 
     @Test("a later format is on record before anything of it is taken, and others are told")
     func laterEntries() throws {
-        let world = try World(formats: Formats(oldest: 10, written: 10, newest: 13))
-        let later = Formats(oldest: 10, written: 12, newest: 13)
+        let world = try World(formats: FormatVersions(oldest: 10, written: 10, newest: 13))
+        let later = FormatVersions(oldest: 10, written: 12, newest: 13)
         _ = world.stream(world.hello(1, later) + world.probe(1))
         #expect(world.wait { world.events.contains("1 says 1") })
         #expect(world.events.prefix(2) == ["holds 12", "1 connected"])
         #expect(world.wait { world.dialled.count { $0.bytes == world.hello(0, later) } == 2 })
         // The test's disk takes no format beyond 12.
-        let latest = Formats(oldest: 10, written: 13, newest: 13)
+        let latest = FormatVersions(oldest: 10, written: 13, newest: 13)
         let stream = world.stream(world.hello(2, latest) + world.probe(2))
         #expect(world.wait { stream.isClosed })
         #expect(!world.events.contains("2 says 2") && world.network.negotiator.own == later)

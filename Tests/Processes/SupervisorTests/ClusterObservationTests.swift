@@ -9,7 +9,7 @@ import Testing
     private static func program(_ written: UInt16, _ newest: UInt16) -> AtollBinary {
         AtollBinary(
             build: "0123456789ab",
-            formats: Formats(oldest: 10, written: written, newest: newest)
+            formats: FormatVersions(oldest: 10, written: written, newest: newest)
         )
     }
 
@@ -66,9 +66,9 @@ import Testing
 
     @Test("a stream that was refused since, by the same process or a new one") func rejections() {
         var later = self.observation()
-        #expect(later.streamRejections(since: self.observation()) == [])
+        #expect(later.rejectedPeerConnections(since: self.observation()) == [])
         later.nodes[0].report?.pid = 8
         later.nodes[1].report?.program.refusals = 2
-        #expect(later.streamRejections(since: self.observation()) == ["a closed a stream", "b closed a stream"])
+        #expect(later.rejectedPeerConnections(since: self.observation()) == ["a closed a stream", "b closed a stream"])
     }
 }

@@ -78,7 +78,7 @@ import Testing
         }
         let region = ClusterStatus.Region { ($0.outage, $0.nodes) = (outage, nodes) }
         let status = ClusterStatus { ($0.regions, $0.gateway.state) = ([region], gateway) }
-        return ClusterHealthLabel.text(phase: "ready", of: status, isImpaired: isImpaired)
+        return ClusterHealthLabel.makeLabel(phase: "ready", of: status, isImpaired: isImpaired)
     }
 
     @Test("it is ready when every node is, and degraded while one is refilled")
@@ -99,7 +99,7 @@ import Testing
         return looks.map { look in
             var filling = RebuildProgress()
             (filling.whole, filling.refilling, filling.placed) = look
-            return mark.merge(filling).whole
+            return mark.mergeProgress(filling).whole
         }
     }
 

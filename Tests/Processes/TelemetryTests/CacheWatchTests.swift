@@ -26,8 +26,8 @@ import Testing
 
     private static let newer: JSONValue = ["stamp": "2.1", "region": "eu", "item": item(12)]
 
-    private static func sample(_ entry: JSONValue, _ stored: JSONValue?) -> StaleSample {
-        StaleSample(
+    private static func sample(_ entry: JSONValue, _ stored: JSONValue?) -> CacheStalenessSample {
+        CacheStalenessSample(
             [entry.filled()],
             stored: [stored.map { $0.filled() as NodeAPI.Peek.Item }],
             again: [entry.filled()]
@@ -65,7 +65,7 @@ import Testing
         inFlight["isWritten"] = true
         younger["ageNs"] = 1
         for again in [[inFlight], [younger], [Self.entry(Self.item(12), timestamp: "2.1")], []] {
-            let sample = StaleSample(
+            let sample = CacheStalenessSample(
                 [old.filled()],
                 stored: [Self.newer.filled() as NodeAPI.Peek.Item],
                 again: again.map { $0.filled() }
@@ -102,8 +102,8 @@ import Testing
         #expect(report.totals?.base.hits == 3 && report.totals?.extra.isWhole == false)
         #expect(Self.report(Self.silent).totals == nil)
         var ledger = CacheCounterTracker()
-        ledger.record([report], now: 0)
-        #expect(ledger.recentCounts(of: report) == nil)
+        ledger.recordReports([report], now: 0)
+        #expect(ledger.recentHitsAndMisses(of: report) == nil)
         let cluster = SupervisorAPI.DaxUse.Cluster(report, .init { $0.totals = report.totals })
         let text = CacheView(.init { $0.clusters = [cluster] }, .plain).text
         for words in ["75 %", "counters are missing for b", "stale: unknown"] {
@@ -117,29 +117,29 @@ import Testing
             Self.node("b", uptime: 5, hits: 10), Self.node("b", uptime: 4, hits: 8), Self.silent,
             Self.node("b", uptime: 7, hits: 12), Self.node("b", pid: 2, hits: 20),
         ]
-        for node in nodes { ledger.record([Self.report(node)], now: Self.second) }
-        let (savings, ended) = ledger.takeSavings()
+        for node in nodes { ledger.recordReports([Self.report(node)], now: Self.second) }
+        let (savings, ended) = ledger.takeSavedCapacity()
         #expect(savings.map(\.halfUnits) == [32] && ended == ["b"])
-        let again = ledger.takeSavings()
+        let again = ledger.takeSavedCapacity()
         #expect(again.savings.isEmpty)
         let last = Self.report(nodes[4])
-        #expect(ledger.recentCounts(of: last)?.hits == 32)
-        ledger.record([last], now: 11 * Self.second)
-        #expect(ledger.recentCounts(of: last)?.hits == 0)
+        #expect(ledger.recentHitsAndMisses(of: last)?.hits == 32)
+        ledger.recordReports([last], now: 11 * Self.second)
+        #expect(ledger.recentHitsAndMisses(of: last)?.hits == 0)
     }
 
     @Test func theNodeThatServesIsSampled() {
         var ledger = CacheCounterTracker()
         let report = Self.report(Self.node("a", hits: 1), Self.node("b", hits: 9))
-        ledger.record([report], now: 0)
+        ledger.recordReports([report], now: 0)
         #expect(ledger.busiestNode(of: report) == "b")
         #expect(ledger.busiestNode(of: Self.report(Self.node("a", hits: 1), Self.silent)) == "a")
-        ledger.record([report], now: 11 * Self.second)
+        ledger.recordReports([report], now: 11 * Self.second)
         #expect(ledger.busiestNode(of: report) == "a")
         var full = Self.node("c", hits: 0)
         full["status"]?["items"] = 1
         let restarted = Self.report(Self.node("a", pid: 2, hits: 5), full)
-        ledger.record([restarted], now: 12 * Self.second)
+        ledger.recordReports([restarted], now: 12 * Self.second)
         #expect(ledger.busiestNode(of: restarted) == "c")
     }
 
@@ -147,7 +147,7 @@ import Testing
         let old = Self.entry(Self.item(10))
         let (stale, blind) = (Self.sample(old, Self.newer), Self.sample(old, nil))
         let fresh = Self.sample(old, ["stamp": "1.0"])
-        let looks: [(primary: JSONValue, sample: StaleSample?, at: UInt64, [TimelineEvent.Kind])] = [
+        let looks: [(primary: JSONValue, sample: CacheStalenessSample?, at: UInt64, [TimelineEvent.Kind])] = [
             ("a", fresh, 0, []), ("a", stale, 1, [.cache]), ("a", stale, 2, []),
             ("a", blind, 3, []), (.null, nil, 4, []), ("b", fresh, 5, [.node, .heal]),
             ("b", stale, 6, []), ("b", stale, 11, [.cache]),

@@ -68,13 +68,13 @@ private struct Node {
 extension ClusterReplicationSummary {
     mutating func take(json responses: [JSONValue?], askedAt: UInt64, heardAt: UInt64) {
         let reports = responses.map { $0.map { $0.filled() as NodeAPI.Changes } }
-        self.record(reports, polledAt: askedAt, receivedAt: heardAt)
+        self.recordPoll(reports, polledAt: askedAt, receivedAt: heardAt)
     }
 }
 
 @Suite("What is known of a backlog when its region is silent") struct ChangeSummaryTests {
-    private func route(_ source: String, _ destination: String) -> LagReport.Route {
-        LagReport.Route(table: "t", source: source, destination: destination)
+    private func route(_ source: String, _ destination: String) -> LagReport.TableRegionPair {
+        LagReport.TableRegionPair(table: "t", source: source, destination: destination)
     }
 
     private let us = Node(region: 0, changes: 140, backlog: ["eu": 100, "ap": 100])
@@ -96,10 +96,10 @@ extension ClusterReplicationSummary {
         #expect(backlogs.count == 6)
         #expect(
             backlogs[self.route("us", "eu")]
-                == Backlog(changes: .exact(100), bytes: .exact(1_000), age: .exact(4_000_000))
+                == ReplicationBacklog(changes: .exact(100), bytes: .exact(1_000), age: .exact(4_000_000))
         )
-        #expect(backlogs[self.route("eu", "us")] == Backlog.none)
-        #expect(summary.stranded(now: 6 * second).isEmpty)
+        #expect(backlogs[self.route("eu", "us")] == ReplicationBacklog.none)
+        #expect(summary.unreplicatedData(now: 6 * second).isEmpty)
     }
 
     @Test("what arrived without a receipt is not missing, and of the rest bounds are known")
@@ -111,21 +111,21 @@ extension ClusterReplicationSummary {
         let backlogs = summary.backlogs(now: 6 * second)
         #expect(
             backlogs[self.route("us", "eu")]
-                == Backlog(changes: .exact(96), bytes: .atMost(1_000), age: .atMost(4_000_000))
+                == ReplicationBacklog(changes: .exact(96), bytes: .atMost(1_000), age: .atMost(4_000_000))
         )
-        #expect(backlogs[self.route("us", "ap")] == Backlog.none)
-        let cut = CommittedCut(summary.tables(among: Set(regions)), summary)
-        #expect(cut.missing(summary).map(\.missing) == [96])
+        #expect(backlogs[self.route("us", "ap")] == ReplicationBacklog.none)
+        let cut = ReplicationWatermarks(summary.replicaSets(among: Set(regions)), summary)
+        #expect(cut.laggingRoutes(in: summary).map(\.missing) == [96])
     }
 
     @Test("what a region holds that died nobody knows: the backlog is a bound")
     func towardsTheDead() throws {
         let summary = self.summary([(5, [self.us, self.eu, self.ap]), (9, [self.us, nil, self.ap])])
         let backlog = try #require(summary.backlogs(now: 9 * second)[self.route("us", "eu")])
-        #expect(backlog.changes == .atMost(100) && backlog.changes.text() == "≤ 100")
-        let json = JSONValue(encoding: backlog.bounds(now: 9 * second))
+        #expect(backlog.changes == .atMost(100) && backlog.changes.formatted() == "≤ 100")
+        let json = JSONValue(encoding: backlog.encodeBounds(now: 9 * second))
         #expect(json["backlogChanges"] == JSONValue.null && json["backlogChangesMax"] == 100)
-        #expect(backlog.bounds(now: 9 * second).changes == .atMost(100))
+        #expect(backlog.encodeBounds(now: 9 * second).changes == .atMost(100))
     }
 
     @Test("a region that died leaves what it had counted, less what others hold by now")
@@ -137,11 +137,11 @@ extension ClusterReplicationSummary {
         #expect(backlog.changes == .atLeast(100))
         #expect(backlog.bytes == .unknown)
         #expect(backlog.age == .exact(15_000_000), "the oldest is still the one of 2 s")
-        #expect(backlog.heardAt == 5 * second)
-        let stranded = try #require(summary.stranded(now: 17 * second).first)
+        #expect(backlog.lastResponseAt == 5 * second)
+        let stranded = try #require(summary.unreplicatedData(now: 17 * second).first)
         #expect(stranded.region == "us" && !stranded.isPresent)
         #expect(stranded.backlog.changes == .atLeast(100))
-        let json = JSONValue(encoding: stranded.message(now: 17 * second))
+        let json = JSONValue(encoding: stranded.makeReport(now: 17 * second))
         #expect(json["backlogChanges"] == JSONValue.null && json["backlogChangesMin"]?.int == 100)
         #expect(json["sourceHeardMs"]?.int == 12_000)
     }
@@ -184,12 +184,12 @@ extension ClusterReplicationSummary {
         let ap = Node(region: 2, held: ["us": 0], linked: others).json
         var summary = ClusterReplicationSummary(regions: regions)
         summary.take(json: [us, eu, ap], askedAt: 1, heardAt: 5 * second)
-        #expect(summary.stranded(now: 5 * second).isEmpty)
+        #expect(summary.unreplicatedData(now: 5 * second).isEmpty)
         summary.take(json: [nil, eu, ap], askedAt: 2, heardAt: 17 * second)
-        let stranded = summary.stranded(now: 17 * second).map { $0.message(now: 17 * second) }
+        let stranded = summary.unreplicatedData(now: 17 * second).map { $0.makeReport(now: 17 * second) }
         #expect(stranded.first?.ownTables.count == count)
-        #expect(UnreplicatedDataView.text(stranded, .plain) == text)
-        #expect(LagView.noGlobalTablesText(stranded, .plain).hasSuffix("\n" + text))
+        #expect(UnreplicatedDataView.render(stranded, style: .plain) == text)
+        #expect(LagView.renderNoGlobalTables(stranded, style: .plain).hasSuffix("\n" + text))
     }
 
     @Test("what was on its way when it died counts as soon as somebody has it")
@@ -201,19 +201,19 @@ extension ClusterReplicationSummary {
         #expect(backlogs[self.route("us", "eu")]?.changes == .atLeast(30))
         #expect(backlogs[self.route("us", "eu")]?.age == .atLeast(4_000_000))
         #expect(backlogs[self.route("us", "ap")]?.changes == .atLeast(100))
-        #expect(summary.stranded(now: 9 * second).first?.backlog.changes == .atLeast(30))
+        #expect(summary.unreplicatedData(now: 9 * second).first?.backlog.changes == .atLeast(30))
     }
 
     @Test("what was never heard of is unknown, not zero")
     func unheard() throws {
         let summary = self.summary([(5, [nil, self.eu, self.ap])])
         let backlog = try #require(summary.backlogs(now: 9 * second)[self.route("us", "eu")])
-        #expect(backlog == Backlog.unknown(heardAt: nil))
-        let json = JSONValue(encoding: backlog.bounds(now: 9 * second))
+        #expect(backlog == ReplicationBacklog.unknown(lastResponseAt: nil))
+        let json = JSONValue(encoding: backlog.encodeBounds(now: 9 * second))
         for name in ["backlogChanges", "backlogChangesMin", "watermarkAgeUs", "sourceHeardMs"] {
             #expect(json[name] == JSONValue.null, "\(name)")
         }
-        #expect(summary.stranded(now: 9 * second).first?.backlog.changes == .unknown)
+        #expect(summary.unreplicatedData(now: 9 * second).first?.backlog.changes == .unknown)
     }
 
     @Test("leaders count on towards a region that died; between two dead ones nobody knows")
@@ -231,7 +231,7 @@ extension ClusterReplicationSummary {
         follower.leads = false
         let summary = self.summary([(5, [follower, self.eu, self.ap])])
         #expect(summary.backlogs(now: 5 * second)[self.route("us", "eu")]?.changes == .atLeast(100))
-        #expect(try #require(summary.stranded(now: 5 * second).first).isPresent)
+        #expect(try #require(summary.unreplicatedData(now: 5 * second).first).isPresent)
     }
 
     @Test("a region that is back counts exactly again")
@@ -241,7 +241,7 @@ extension ClusterReplicationSummary {
             (12, [self.us, self.eu, self.ap]),
         ])
         #expect(summary.backlogs(now: 12 * second)[self.route("us", "eu")]?.changes == .exact(100))
-        #expect(summary.stranded(now: 12 * second).isEmpty)
+        #expect(summary.unreplicatedData(now: 12 * second).isEmpty)
     }
 
     @Test("a region that still joins holds more than its counts say: nothing is concluded")
@@ -275,7 +275,7 @@ extension ClusterReplicationSummary {
         // Whichever node it is, and also when it did not answer for a while.
         for (at, nodes) in [[self.emptied, nil], [nil, nil], [nil, self.emptied]].enumerated() {
             summary.take(json: nodes + others, askedAt: 2 + UInt64(at), heardAt: 9 * second)
-            let stranded = try #require(summary.stranded(now: 9 * second).first)
+            let stranded = try #require(summary.unreplicatedData(now: 9 * second).first)
             #expect(stranded.region == "us", "\(nodes)")
             #expect(stranded.backlog.changes != .exact(0), "\(nodes)")
             #expect(summary.backlogs(now: 9 * second)[self.route("us", "eu")] != nil, "\(nodes)")
@@ -323,7 +323,7 @@ extension ClusterReplicationSummary {
         arguments: [(0, 1_000), (50, 1_000), (120, 2_400), (900, 5_000)] as [(UInt64, UInt64)]
     )
     func pause(answering: UInt64, pause: UInt64) {
-        #expect(ChangePollInterval.pause(after: answering) == pause)
+        #expect(ReplicationPollInterval.nextInterval(responseTime: answering) == pause)
     }
 }
 
@@ -334,7 +334,7 @@ extension ClusterReplicationSummary {
     ) -> [TableReplicaSet] {
         var summary = ClusterReplicationSummary(regions: regions)
         summary.take(json: nodes.map { $0?.json }, askedAt: 1, heardAt: 1)
-        return summary.tables(among: among)
+        return summary.replicaSets(among: among)
     }
 
     @Test("a namesake that was never linked is a table of its own")
@@ -353,7 +353,7 @@ extension ClusterReplicationSummary {
         summary.take(json: regions.indices.map { Node(region: $0).json }, askedAt: 1, heardAt: 1)
         let others = [1, 2].map { Node(region: $0, linked: ["eu", "ap"]).json }
         summary.take(json: [nil] + others, askedAt: 2, heardAt: 2)
-        #expect(summary.tables(among: Set(regions)).map(\.present) == [["eu", "ap"]])
+        #expect(summary.replicaSets(among: Set(regions)).map(\.present) == [["eu", "ap"]])
     }
 
     @Test("who does not answer, or still joins, is named and not compared")
@@ -376,7 +376,7 @@ extension ClusterReplicationSummary {
         summary.take(json: nodes, askedAt: 1, heardAt: 1)
         let empty: JSONValue = ["catalogVersion": 0, "tables": [], "replicas": []]
         summary.take(json: [empty, nodes[1], nodes[2]], askedAt: 2, heardAt: 2)
-        let found = summary.tables(among: Set(regions), lost: ["us"])
+        let found = summary.replicaSets(among: Set(regions), lost: ["us"])
         #expect(found.map(\.present) == [["eu", "ap"]])
         #expect(found.first?.members.map(\.state) == [.lost, .present, .present])
     }
@@ -400,12 +400,12 @@ extension ClusterReplicationSummary {
             summary.take(json: [us.json, eu.json, ap.json], askedAt: at, heardAt: at)
         }
         hear(Node(region: 0, changes: 10, backlog: ["eu": 4, "ap": 1]), at: 1)
-        let cut = CommittedCut(summary.tables(among: Set(regions)), summary)
-        #expect(cut.missing(summary).map(\.missing) == [4, 1])
+        let cut = ReplicationWatermarks(summary.replicaSets(among: Set(regions)), summary)
+        #expect(cut.laggingRoutes(in: summary).map(\.missing) == [4, 1])
         hear(Node(region: 0, changes: 90, backlog: ["eu": 82, "ap": 70]), at: 2)
-        #expect(cut.missing(summary).map(\.missing) == [2])
+        #expect(cut.laggingRoutes(in: summary).map(\.missing) == [2])
         hear(Node(region: 0, changes: 190, backlog: ["eu": 180, "ap": 100]), at: 3)
-        #expect(cut.missing(summary).isEmpty)
+        #expect(cut.laggingRoutes(in: summary).isEmpty)
     }
 
     /// What is known later: in which regions the table is, what they link it with, and where a
@@ -425,7 +425,7 @@ extension ClusterReplicationSummary {
         nodes[0].backlog = ["eu": 1, "ap": 1]
         var summary = ClusterReplicationSummary(regions: regions)
         summary.take(json: nodes.map(\.json), askedAt: 1, heardAt: 1)
-        let cut = CommittedCut(summary.tables(among: Set(regions)), summary)
+        let cut = ReplicationWatermarks(summary.replicaSets(among: Set(regions)), summary)
         let responses = nodes.map { node -> JSONValue in
             guard tables.contains(node.region) else {
                 return ["catalogVersion": 2, "tables": [], "replicas": []]
@@ -435,7 +435,7 @@ extension ClusterReplicationSummary {
             return node.json
         }
         summary.take(json: responses, askedAt: 2, heardAt: 2)
-        let ways = cut.missing(summary).map {
+        let ways = cut.laggingRoutes(in: summary).map {
             "\($0.table) \($0.position ?? -1) \($0.source) \($0.destination) \($0.missing)"
         }
         #expect(ways == awaiting.map { "t 0 us \($0) 1" })

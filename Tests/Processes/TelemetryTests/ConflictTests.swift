@@ -33,21 +33,21 @@ private func conflict(
 }
 
 @Suite("Conflicts have one number in all regions, for good") struct ConflictIndexTests {
-    private let us = ConflictIndex.Ledger(region: "us", partition: 1)
-    private let eu = ConflictIndex.Ledger(region: "eu", partition: 9)
+    private let us = ConflictIndex.ConflictLogID(region: "us", partition: 1)
+    private let eu = ConflictIndex.ConflictLogID(region: "eu", partition: 9)
 
     @Test("what several regions decided is one entry; numbers follow the decisions")
     func merging() {
         var index = ConflictIndex()
         index.append([conflict(1, key: "x", at: 30), conflict(2, key: "y", at: 90)], of: self.us)
         index.append([conflict(1, key: "x", at: 20), conflict(2, key: "z", at: 10)], of: self.eu)
-        #expect(index.assignNumbers { _, _ in true })
-        #expect(index.latest().total == 3)
-        let latest = index.latest(max: 2).entries
+        #expect(index.assignConflictIDs { _, _ in true })
+        #expect(index.latestConflicts().total == 3)
+        let latest = index.latestConflicts(max: 2).entries
         #expect(latest.map(\.number) == [3, 2] && latest.map(\.decidedAt) == [90, 20])
-        #expect(index.entry(2)?.positions == [self.us: 1, self.eu: 1])
+        #expect(index.entry(numbered: 2)?.positions == [self.us: 1, self.eu: 1])
         #expect(index.readPosition(of: self.us) == 2 && index.readPosition(of: self.eu) == 2)
-        #expect(!index.assignNumbers { _, _ in true }, "nothing new")
+        #expect(!index.assignConflictIDs { _, _ in true }, "nothing new")
     }
 
     /// In "eu" another write followed the first winner before the loser came.
@@ -55,23 +55,23 @@ private func conflict(
     func oneLoss() throws {
         var index = ConflictIndex()
         index.append([conflict(1, key: "x", at: 30, margin: 5)], of: self.us)
-        _ = index.assignNumbers { _, _ in true }
+        _ = index.assignConflictIDs { _, _ in true }
         index.append([conflict(2, key: "y", at: 40)], of: self.us)
         index.append([conflict(1, key: "x", at: 50, margin: 9)], of: self.eu)
-        _ = index.assignNumbers { _, _ in true }
-        #expect(index.latest().entries.map(\.number) == [1, 2])
-        let entry = try #require(index.entry(1))
+        _ = index.assignConflictIDs { _, _ in true }
+        #expect(index.latestConflicts().entries.map(\.number) == [1, 2])
+        let entry = try #require(index.entry(numbered: 1))
         #expect(entry.positions == [self.eu: 1] && entry.regions == ["eu", "us"])
         // What cannot be asked now does not hide what others tell.
         #expect(
-            index.latest { $0 == self.us }.entries.map(\.positions) == [[self.us: 2], [self.us: 1]]
+            index.latestConflicts { $0 == self.us }.entries.map(\.positions) == [[self.us: 2], [self.us: 1]]
         )
         let text = index.text
         #expect(text.split(separator: "\n").count == 3, "the next number and two writes")
         var again = ConflictIndex(text: text)
         again.append([conflict(1, key: "x", at: 50, margin: 9)], of: self.eu)
-        _ = again.assignNumbers { _, _ in true }
-        #expect(again.latest().entries.map(\.number) == [1])
+        _ = again.assignConflictIDs { _, _ in true }
+        #expect(again.latestConflicts().entries.map(\.number) == [1])
     }
 
     @Test("what only a region has that cannot be asked is not listed, and keeps its number")
@@ -79,47 +79,47 @@ private func conflict(
         var index = ConflictIndex()
         index.append([conflict(1, key: "x", at: 30), conflict(2, key: "y", at: 90)], of: self.us)
         index.append([conflict(1, key: "x", at: 20)], of: self.eu)
-        _ = index.assignNumbers { _, _ in true }
-        #expect(index.latest { $0 == self.eu }.entries.map(\.number) == [1])
-        #expect(index.entry(2)?.positions == [self.us: 2])
+        _ = index.assignConflictIDs { _, _ in true }
+        #expect(index.latestConflicts { $0 == self.eu }.entries.map(\.number) == [1])
+        #expect(index.entry(numbered: 2)?.positions == [self.us: 2])
     }
 
     @Test("numbers of a former process go once all ledgers were read, and are not given again")
     func formerNumbers() {
         var index = ConflictIndex()
         index.append([conflict(1, key: "x", at: 1), conflict(2, key: "y", at: 2)], of: self.us)
-        _ = index.assignNumbers { _, _ in true }
+        _ = index.assignConflictIDs { _, _ in true }
         var again = ConflictIndex(text: index.text)
         again.append([conflict(2, key: "y", at: 2), conflict(3, key: "z", at: 3)], of: self.us)
-        _ = again.assignNumbers { _, _ in true }
-        #expect(again.pruneSavedNumbers() && !again.pruneSavedNumbers())
+        _ = again.assignConflictIDs { _, _ in true }
+        #expect(again.pruneSavedIDs() && !again.pruneSavedIDs())
         #expect(again.text.split(separator: "\n").count == 3, "the next number and two conflicts")
-        #expect(again.latest().entries.map(\.number) == [3, 2])
+        #expect(again.latestConflicts().entries.map(\.number) == [3, 2])
     }
 
     @Test("a number stays with its conflict when others come late, and after a new start")
     func stability() {
         var index = ConflictIndex()
         index.append([conflict(1, key: "x", at: 30)], of: self.us)
-        _ = index.assignNumbers { _, _ in true }
+        _ = index.assignConflictIDs { _, _ in true }
         index.append([conflict(2, key: "older", at: 10)], of: self.us)
-        _ = index.assignNumbers { _, _ in true }
+        _ = index.assignConflictIDs { _, _ in true }
         var again = ConflictIndex(text: index.text)
         again.append(
             [conflict(1, key: "new", at: 5), conflict(2, key: "x", at: 30)],
             of: self.eu
         )
         again.append([conflict(2, key: "older", at: 10)], of: self.us)
-        _ = again.assignNumbers { _, _ in true }
-        #expect(again.latest().entries.map(\.number) == [1, 2, 3])
+        _ = again.assignConflictIDs { _, _ in true }
+        #expect(again.latestConflicts().entries.map(\.number) == [1, 2, 3])
     }
 
     @Test("its memory follows the ledgers") func memory() {
         var index = ConflictIndex()
         index.append((1...1_000).map { conflict($0, key: "k\($0)", at: $0) }, of: self.us)
-        _ = index.assignNumbers { _, _ in true }
+        _ = index.assignConflictIDs { _, _ in true }
         #expect((50_000...150_000).contains(index.bytes))
-        _ = index.assignNumbers { _, number in number > 990 }
+        _ = index.assignConflictIDs { _, number in number > 990 }
         #expect(index.bytes < 2_000)
     }
 
@@ -127,13 +127,13 @@ private func conflict(
     func forgetting() {
         var index = ConflictIndex()
         index.append([conflict(1, key: "x", at: 1), conflict(2, key: "y", at: 2)], of: self.us)
-        _ = index.assignNumbers { _, _ in true }
-        _ = index.assignNumbers { _, number in number > 2 }
-        #expect(index.latest().entries.isEmpty)
+        _ = index.assignConflictIDs { _, _ in true }
+        _ = index.assignConflictIDs { _, number in number > 2 }
+        #expect(index.latestConflicts().entries.isEmpty)
         index = ConflictIndex(text: index.text)
         index.append([conflict(3, key: "z", at: 3)], of: self.us)
-        _ = index.assignNumbers { _, _ in true }
-        #expect(index.latest().entries.map(\.number) == [3])
+        _ = index.assignConflictIDs { _, _ in true }
+        #expect(index.latestConflicts().entries.map(\.number) == [3])
     }
 }
 
@@ -144,8 +144,8 @@ struct ConflictStoryTests {
     {
         var index = ConflictIndex()
         index.append([json], of: .init(region: "us", partition: 1))
-        _ = index.assignNumbers { _, _ in true }
-        return ConflictReportBuilder.report(try #require(index.entry(1)), json, WrongClock.log(clocks))
+        _ = index.assignConflictIDs { _, _ in true }
+        return ConflictReportBuilder.makeReport(for: try #require(index.entry(numbered: 1)), record: json, clocks: WrongClock.log(clocks))
     }
 
     private func text(_ story: SupervisorAPI.Conflict) -> String? {
@@ -249,12 +249,12 @@ struct ConflictStoryTests {
     func remembered() {
         var log = WrongClock.log([WrongClock("ap", 5), WrongClock("us", 1, until: 50)])
         var again = ClockSkewLog(regions: ["ap"])
-        again.load(log.text, endedBy: 120)
+        again.loadIntervals(log.text, endedBy: 120)
         #expect(again.spans.map(\.until) == [120, 50_000_000_000])
         // Told again what it is, a clock is wrong since the same time.
         let effect = ClockSettings(offsetNanoseconds: 5_000_000_000)
-        log.willSetClock("ap-a", of: "ap", effect, at: 7)
-        log.didSetClock("ap-a", effect, at: 8)
+        log.beginSkewInterval(node: "ap-a", region: "ap", settings: effect, at: 7)
+        log.endEarlierIntervals(node: "ap-a", settings: effect, at: 8)
         #expect(log.spans.count == 2 && log.spans[0].until == nil)
     }
 }
@@ -289,8 +289,8 @@ private struct WrongClock: Sendable {
         for clock in clocks {
             let node = clock.node ?? "\(clock.region)-a"
             let effect = ClockSettings(offsetNanoseconds: clock.offset * Int64(second))
-            log.willSetClock(node, of: clock.region, effect, at: clock.from * second)
-            if let until = clock.until { log.didSetClock(node, ClockSettings.exact, at: until * second) }
+            log.beginSkewInterval(node: node, region: clock.region, settings: effect, at: clock.from * second)
+            if let until = clock.until { log.endEarlierIntervals(node: node, settings: ClockSettings.exact, at: until * second) }
         }
         return log
     }
@@ -301,11 +301,11 @@ private struct WrongClock: Sendable {
     func moments() {
         let noon: UInt64 = 1_797_508_800_857_000_000  // 2026-12-17T12:00:00.857Z
         let hour: UInt64 = 3_600_000_000_000
-        #expect(TimeText.localTime(noon, now: noon + hour, offset: 0) == "12:00:00.857")
-        #expect(TimeText.localTime(noon, now: noon + hour, offset: 3_600) == "13:00:00.857")
+        #expect(LocalTimeFormat.localTime(noon, now: noon + hour, offset: 0) == "12:00:00.857")
+        #expect(LocalTimeFormat.localTime(noon, now: noon + hour, offset: 3_600) == "13:00:00.857")
         let tomorrow = noon + 13 * hour
-        #expect(TimeText.localTime(noon, now: tomorrow, offset: 0) == "2026-12-17 12:00:00.857")
-        #expect(TimeText.localTime(noon, now: tomorrow, offset: -7_200) == "10:00:00.857")
+        #expect(LocalTimeFormat.localTime(noon, now: tomorrow, offset: 0) == "2026-12-17 12:00:00.857")
+        #expect(LocalTimeFormat.localTime(noon, now: tomorrow, offset: -7_200) == "10:00:00.857")
     }
 }
 
@@ -326,7 +326,7 @@ private struct WrongClock: Sendable {
                 ],
             ]
         }
-        summary.record(responses.map { $0.filled() as NodeAPI.Changes }, polledAt: 1, receivedAt: 2)
+        summary.recordPoll(responses.map { $0.filled() as NodeAPI.Changes }, polledAt: 1, receivedAt: 2)
         return summary
     }
 
@@ -347,7 +347,7 @@ private struct WrongClock: Sendable {
                 return Array(all.dropFirst(Int(after)))
             }
             let clocks = ClockSkewStore(regions: ["us", "eu"], path: path + ".clocks")
-            let report = await ConflictCollector(nodes, clocks, path: path).latest(max: 10)
+            let report = await ConflictCollector(nodes, clocks, path: path).latestConflicts(max: 10)
             unlink(path)
             return JSONValue(encoding: report)
         }

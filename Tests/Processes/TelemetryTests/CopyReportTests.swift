@@ -52,7 +52,7 @@ private enum Responses {
         let nodes = ["r-a", "r-b", "r-c"]
         var report = ReplicaHealthReport(members: nodes.map { ($0, "r") })
         for (node, response) in zip(nodes, responses) {
-            if let response { report.merge(response, of: node) }
+            if let response { report.mergeResponse(response, of: node) }
         }
         return report
     }
@@ -88,7 +88,7 @@ private enum Responses {
         #expect(report.leaderless.count == 1 && group.name == "music 5")
         // Whoever knew a leader last knows best.
         #expect(group.silentMilliseconds == 1_200 && !group.isLost && !group.isFollowed)
-        #expect(!report.isDead("r"))
+        #expect(!report.isRegionLost("r"))
         let told = LeaderlessGroupSummary.summarize(report.leaderless)
         #expect(told.map(\.text) == ["r: music 5 has had no leader for at least 1.2 s"])
     }
@@ -110,13 +110,13 @@ private enum Responses {
         // The disks of a and then b were lost while a was refilled.
         let rest = Responses.node(1, accounts: [Responses.account(0, [("r-b", 1), ("r-c", 1)])])
         let dead = Responses.report([Responses.node(2), Responses.node(0), rest])
-        #expect(dead.isDead("r") && dead.leaderless[0].lostDisks == ["r-b"])
+        #expect(dead.isRegionLost("r") && dead.leaderless[0].lostDisks == ["r-b"])
         let one = Responses.node(1, accounts: [Responses.account(0, self.first)])
-        #expect(!Responses.report([Responses.node(0), one, one]).isDead("r"))
-        #expect(Responses.report([Responses.node(0), Responses.node(0), Responses.node(0)]).isDead("r"))
+        #expect(!Responses.report([Responses.node(0), one, one]).isRegionLost("r"))
+        #expect(Responses.report([Responses.node(0), Responses.node(0), Responses.node(0)]).isRegionLost("r"))
         // One that does not answer may have its disk.
-        #expect(!Responses.report([Responses.node(0), Responses.node(0)]).isDead("r"))
-        #expect(!Responses.report([nil, Responses.node(0), rest]).isDead("r"))
+        #expect(!Responses.report([Responses.node(0), Responses.node(0)]).isRegionLost("r"))
+        #expect(!Responses.report([nil, Responses.node(0), rest]).isRegionLost("r"))
     }
 
     @Test("what was on disks that were erased is lost, although their nodes are dead")
@@ -124,16 +124,16 @@ private enum Responses {
         let accounts = [Responses.account(0, self.first, silent: 1)]
         let one = Responses.node(1, groups: [0], accounts: accounts)
         var report = Responses.report([nil, nil, one])
-        #expect(LeaderlessGroupSummary.summarize(report.leaderless).isEmpty && !report.isDead("r"))
+        #expect(LeaderlessGroupSummary.summarize(report.leaderless).isEmpty && !report.isRegionLost("r"))
         report.erased = ["r-a"]
-        #expect(!report.isDead("r"), "a majority may have its disks")
+        #expect(!report.isRegionLost("r"), "a majority may have its disks")
         report.erased = ["r-a", "r-b"]
-        #expect(report.isDead("r") && report.leaderless[0].lostDisks == ["r-a", "r-b"])
+        #expect(report.isRegionLost("r") && report.leaderless[0].lostDisks == ["r-a", "r-b"])
         var none = Responses.report([nil, nil, nil])
         #expect(none.leaderless.isEmpty)
         none.erased = ["r-a", "r-b", "r-c"]
-        #expect(none.isDead("r") && none.leaderless.map(\.name) == ["the catalog"])
-        #expect(none.losses(without: ["r-a"]).count == 1)
+        #expect(none.isRegionLost("r") && none.leaderless.map(\.name) == ["the catalog"])
+        #expect(none.impactOfErasing(disksOf: ["r-a"]).count == 1)
     }
 
     @Test("it is lost at once, although the survivor still has a lease")
@@ -142,11 +142,11 @@ private enum Responses {
         var report = Responses.report([
             nil, nil, Responses.node(1, led: [0, 5], accounts: accounts),
         ])
-        #expect(report.groupsToInspect(in: "r") == [7])
+        #expect(report.groupsWithUncertainLeader(in: "r") == [7])
         report.erased = ["r-a"]
-        #expect(Set(report.groupsToInspect(in: "r")) == [0, 5, 7] && report.leaderlessGroupIDs(in: "r") == [7])
+        #expect(Set(report.groupsWithUncertainLeader(in: "r")) == [0, 5, 7] && report.leaderlessGroupIDs(in: "r") == [7])
         report.erased = ["r-a", "r-b"]
-        #expect(report.isDead("r") && report.leaderless.filter(\.isLost).map(\.id) == [0, 5, 7])
+        #expect(report.isRegionLost("r") && report.leaderless.filter(\.isLost).map(\.id) == [0, 5, 7])
     }
 
     @Test("many that are lost for one reason are told in one line") func toldTogether() {
@@ -225,9 +225,9 @@ private enum Responses {
             Responses.node(1, led: [0, 5, 7], endangered: [group, other]),
             Responses.node(1),
         ])
-        let losses = report.losses(without: ["r-b"])
-        #expect(losses.count == 2 && losses.names(max: 1) == "r music 5 and 1 more")
-        #expect(losses.names(max: 8) == "r music 5, r music 7")
+        let losses = report.impactOfErasing(disksOf: ["r-b"])
+        #expect(losses.count == 2 && losses.formatGroupNames(max: 1) == "r music 5 and 1 more")
+        #expect(losses.formatGroupNames(max: 8) == "r music 5, r music 7")
         #expect(losses.groups[0].reason == "r-a is still rebuilding")
         #expect(losses.table.contains("music 5") && losses.table.contains("40"))
     }
@@ -237,9 +237,9 @@ private enum Responses {
         let report = Responses.report([
             Responses.node(1, led: [0, 5], accounts: accounts), Responses.node(1, accounts: accounts),
         ])
-        let losses = report.losses(without: ["r-b"])
+        let losses = report.impactOfErasing(disksOf: ["r-b"])
         #expect(losses.groups.map(\.reason) == ["its leader does not respond"])
-        let silent = Responses.report([nil, nil, nil]).losses(without: ["r-b"])
+        let silent = Responses.report([nil, nil, nil]).impactOfErasing(disksOf: ["r-b"])
         #expect(silent.groups.map(\.reason) == ["no node in the region responds"])
     }
 
@@ -248,7 +248,7 @@ private enum Responses {
         let report = Responses.report([
             Responses.node(1, led: [0, 5], accounts: accounts), Responses.node(1), nil,
         ])
-        #expect(report.losses(without: ["r-b"]).isEmpty)
-        #expect(!report.losses(without: ["r-c"]).isEmpty)
+        #expect(report.impactOfErasing(disksOf: ["r-b"]).isEmpty)
+        #expect(!report.impactOfErasing(disksOf: ["r-c"]).isEmpty)
     }
 }

@@ -14,7 +14,7 @@ import Testing
         var merged = HotKeys()
         var truth: [String: UInt64] = [:]
         for _ in 0..<20 {
-            let writes = (0..<30).map { (key: "k\($0)", count: random.below($0 == 0 ? 200 : 20)) }
+            let writes = (0..<30).map { (key: "k\($0)", count: random.next(below: $0 == 0 ? 200 : 20)) }
                 .sorted { $0.count > $1.count }
             for (key, count) in writes { truth[key, default: 0] += 3 * count }
             let keys = writes.prefix(5).map { key, count -> JSONValue in
@@ -31,7 +31,7 @@ import Testing
         #expect(merged.hottest.count == 8 && merged.hottest.first?.text == "k0")
         for key in merged.hottest {
             let weight = truth.removeValue(forKey: key.text) ?? 0
-            #expect((key.least...key.least + key.error).contains(weight))
+            #expect((key.minWeight...key.minWeight + key.error).contains(weight))
         }
         #expect(truth.values.allSatisfy { $0 <= merged.othersMax })
     }
@@ -51,6 +51,6 @@ import Testing
         var reader = ByteReader(writer.bytes)
         let decoded = try HotKeys(decoding: &reader)
         #expect(decoded == keys)
-        #expect(decoded.hottest.map(\.least) == [306, 3])
+        #expect(decoded.hottest.map(\.minWeight) == [306, 3])
     }
 }

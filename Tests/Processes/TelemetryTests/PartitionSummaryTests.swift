@@ -53,7 +53,7 @@ import Testing
         let partition = JSONValue(encoding: tables[0].partitions[0])
         #expect(partition["readUnits"] == .null && partition["readUnitsMin"] == 30)
         #expect(partition["bytes"] == .null && partition["leader"] == .null)
-        #expect(partition.list("hottestKeys").first?["unitsMax"] == .null)
+        #expect(partition.arrayMember("hottestKeys").first?["unitsMax"] == .null)
     }
 
     @Test("a split by hand goes by a key, by the bytes, or by the tokens") func orders() {

@@ -24,8 +24,8 @@ import Testing
         return json.filled()
     }
 
-    private let route = LagReport.Route(table: "t", source: "a", destination: "b")
-    private let back = LagReport.Route(table: "t", source: "b", destination: "a")
+    private let route = LagReport.TableRegionPair(table: "t", source: "a", destination: "b")
+    private let back = LagReport.TableRegionPair(table: "t", source: "b", destination: "a")
 
     @Test("counts and backlogs add up, maxima and ages take the greater")
     func merge() {
@@ -34,7 +34,7 @@ import Testing
             self.respond([[10, 1], [20, 1]], count: 2, max: 7),
             self.respond([[20, 5], [3, 2]], count: 7, max: 5),
         ] {
-            report.addArrivals(response.inbound)
+            report.addInboundLag(response.inbound)
             report.addBacklogs(response.outbound)
         }
         #expect(report.routes == [self.route, self.back])
@@ -49,19 +49,19 @@ import Testing
         var response = self.respond([[100, 3]], count: 3, max: 700)
         response.inbound[0].untilSent = [[UInt64(LogLinearBuckets.bucket(of: 90_000)), 3]]
         var report = LagReport()
-        report.addArrivals(response.inbound)
-        let median = report.entries(now: 0).first?.untilSentP50Us ?? 0
+        report.addInboundLag(response.inbound)
+        let median = report.makeEntries(now: 0).first?.untilSentP50Us ?? 0
         #expect((89...91).contains(median), "\(median)")
     }
 
     @Test("what nobody can say is null, what did not happen is zero")
     func unknown() {
         var report = LagReport(
-            backlogs: [self.route: .none, self.back: .unknown(heardAt: nil)],
+            backlogs: [self.route: .none, self.back: .unknown(lastResponseAt: nil)],
             silent: ["b"]
         )
-        report.addArrivals([])
-        let entries = report.entries(now: 0).map { JSONValue(encoding: $0) }
+        report.addInboundLag([])
+        let entries = report.makeEntries(now: 0).map { JSONValue(encoding: $0) }
         #expect(entries.map { $0["source"]?.string } == ["a", "b"])
         #expect(entries.map { $0["count"] } == [.null, 0])
         #expect(entries.map { $0["p50Us"] } == [.null, .null])
@@ -71,10 +71,10 @@ import Testing
     @Test("a count is not whole while its window reaches back to the end of a node")
     func blindness() {
         var report = LagReport()
-        report.addArrivals(self.respond([[10, 1]], count: 1, max: 7).inbound)
+        report.addInboundLag(self.respond([[10, 1]], count: 1, max: 7).inbound)
         report.incompleteUntil = ["b": .seconds(100)]
-        #expect(report.entries(now: .seconds(159)).first?.isWhole == false)
-        #expect(report.entries(now: .seconds(161)).first?.isWhole == true)
+        #expect(report.makeEntries(now: .seconds(159)).first?.isWhole == false)
+        #expect(report.makeEntries(now: .seconds(161)).first?.isWhole == true)
     }
 
     @Test("merging is independent of the order and of how counts are spread over nodes")

@@ -34,7 +34,7 @@ private func summary(_ responses: JSONValue?...) -> ClusterStreamSummary {
 
 @Suite("Streams, as all leaders together know them") struct StreamSummaryTests {
     private func stream(_ summary: ClusterStreamSummary) throws -> JSONValue {
-        try #require(JSONValue(encoding: summary.report(of: "music")).list("streams").first)
+        try #require(JSONValue(encoding: summary.makeReport(of: "music")).arrayMember("streams").first)
     }
 
     @Test("are whole when every partition is spoken for") func whole() throws {
@@ -43,7 +43,7 @@ private func summary(_ responses: JSONValue?...) -> ClusterStreamSummary {
         #expect(stream["openShards"]?.int == 2 && stream["bytes"]?.int == 2_000)
         // Only what changed since then is there of every partition.
         #expect(stream["keptSinceNs"]?.uint64 == 2_000_000_000)
-        #expect(summary(node([1, 2])).report(of: "other").streams.isEmpty)
+        #expect(summary(node([1, 2])).makeReport(of: "other").streams.isEmpty)
     }
 
     @Test("reach back as far as the two parents of a merge do") func merged() throws {
@@ -54,7 +54,7 @@ private func summary(_ responses: JSONValue?...) -> ClusterStreamSummary {
                 "followsParent": .bool(id == 3),
             ]
         }
-        var stream = node([]).list("streams")[0]
+        var stream = node([]).arrayMember("streams")[0]
         stream["led"] = [
             part(1, "0", "8", since: 10), part(2, "8", "g", since: 20),
             part(3, "0", "g", since: 90),
@@ -66,12 +66,12 @@ private func summary(_ responses: JSONValue?...) -> ClusterStreamSummary {
         let census = summary(node([1]), nil)
         let stream = try self.stream(census)
         #expect(stream["status"] == .null && stream["limit"] == .null)
-        let text = StreamTable(census.report(of: nil), .plain).text
+        let text = StreamStatusView(census.makeReport(of: nil), .plain).text
         #expect(text.contains("≥ 1 ") && text.contains("≥ 1.0 kB"))
     }
 
     @Test("of a region that is silent are missing, not absent") func silent() {
-        let text = StreamTable(summary(nil, nil).report(of: nil), .plain).text
+        let text = StreamStatusView(summary(nil, nil).makeReport(of: nil), .plain).text
         #expect(text.contains("no node in us responds"))
     }
 
@@ -83,6 +83,6 @@ private func summary(_ responses: JSONValue?...) -> ClusterStreamSummary {
         #expect(StatusView(status.filled(), .plain).text.contains("stream-limit"))
         let gone = summary(node([1, 2], isOn: false))
         #expect(try self.stream(gone)["status"]?.string == "DISABLED")
-        #expect(StreamTable(gone.report(of: nil), .plain).text.contains("table deleted"))
+        #expect(StreamStatusView(gone.makeReport(of: nil), .plain).text.contains("table deleted"))
     }
 }

@@ -9,8 +9,8 @@ private struct Regions {
 
     var now: UInt64 = 1_000
     private var random: SplitMix64
-    private var versions: [[String: KeyState]] = [[:], [:], [:]]
-    private var inFlight: [(at: UInt64, region: Int, version: KeyState)] = []
+    private var versions: [[String: ItemVersionDigest]] = [[:], [:], [:]]
+    private var inFlight: [(at: UInt64, region: Int, version: ItemVersionDigest)] = []
     /// Versions that never arrive anywhere else.
     var loses: (String) -> Bool = { _ in false }
 
@@ -20,7 +20,7 @@ private struct Regions {
     }
 
     mutating func write(_ key: String, in region: Int, isDeletion: Bool = false) {
-        let version = KeyState(
+        let version = ItemVersionDigest(
             key: key,
             timestamp: .init(time: self.now, rank: region, region: Self.names[region]),
             hash: "\(self.now)",
@@ -29,11 +29,11 @@ private struct Regions {
         self.apply(version, in: region)
         guard !self.loses(key) else { return }
         for other in Self.names.indices where other != region {
-            self.inFlight.append((self.now + 20 + self.random.below(80), other, version))
+            self.inFlight.append((self.now + 20 + self.random.next(below: 80), other, version))
         }
     }
 
-    private mutating func apply(_ version: KeyState, in region: Int) {
+    private mutating func apply(_ version: ItemVersionDigest, in region: Int) {
         if let known = self.versions[region][version.key], known.timestamp >= version.timestamp { return }
         self.versions[region][version.key] = version
     }
@@ -45,7 +45,7 @@ private struct Regions {
         self.inFlight.removeAll { $0.at <= self.now }
         for (_, region, version) in arrived { self.apply(version, in: region) }
         for key in keys where self.random.chance(perMille, outOf: 1_000) {
-            let region = Int(self.random.below(3))
+            let region = Int(self.random.next(below: 3))
             self.write(key, in: region, isDeletion: self.random.chance(1, outOf: 5))
         }
     }
@@ -77,7 +77,7 @@ private struct Regions {
         }
     }
 
-    func keys(_ region: Int, _ span: KeySpan) -> [KeyState] {
+    func keys(_ region: Int, _ span: KeySpan) -> [ItemVersionDigest] {
         self.versions[region].values.filter {
             (span.from..<span.to).contains(Self.place(of: $0.key))
         }
@@ -109,8 +109,8 @@ private func digest(_ sum: UInt64, of span: KeySpan = .all) -> PartitionDigest {
                 digests.append(regions.digest(region))
             }
             comparison.recordDigests(digests)
-            for slice in comparison.slicesToRead(max: 4) {
-                var keys: [[KeyState]] = []
+            for slice in comparison.rangesToCompareByKey(max: 4) {
+                var keys: [[ItemVersionDigest]] = []
                 for region in 0..<3 {
                     regions.advance(writing: self.keys, perMille: perMille)
                     keys.append(regions.keys(region, slice))
@@ -149,8 +149,8 @@ private func digest(_ sum: UInt64, of span: KeySpan = .all) -> PartitionDigest {
         regions.write("old", in: 2)
         var comparison = TableComparison(regions: Regions.names)
         #expect(self.compare(&regions, &comparison, perMille: 20) == nil, "seed \(seed)")
-        #expect(comparison.isDecided(timeout: 200))
-        let found = comparison.differences(timeout: 200)
+        #expect(comparison.areDifferencesFinal(timeout: 200))
+        let found = comparison.persistentDifferences(timeout: 200)
         #expect(Set(found.map(\.key)) == ["lost", "old"], "seed \(seed)")
     }
 
@@ -161,7 +161,7 @@ private func digest(_ sum: UInt64, of span: KeySpan = .all) -> PartitionDigest {
         var comparison = TableComparison(regions: ["a", "b"])
         comparison.recordDigests([[low, high], [low]])
         #expect(!comparison.isEqual && comparison.unseen == [spans[1]])
-        #expect(comparison.differences(timeout: 0).isEmpty)
+        #expect(comparison.persistentDifferences(timeout: 0).isEmpty)
         comparison.recordDigests([[high], [low, high]])
         #expect(comparison.isEqual)
     }
@@ -173,35 +173,35 @@ private func digest(_ sum: UInt64, of span: KeySpan = .all) -> PartitionDigest {
         comparison.recordDigests([[digest(3)], [digest(3, of: spans[0])]])
         #expect(comparison.unseen == [.all])
         comparison.recordDigests([[digest(3)], [digest(3, of: spans[0]), digest(1, of: spans[1])]])
-        #expect(!comparison.isEqual && comparison.slicesToRead(max: 9) == [.all])
+        #expect(!comparison.isEqual && comparison.rangesToCompareByKey(max: 9) == [.all])
         comparison.recordDigests([[digest(3)], [digest(.max, of: spans[0]), digest(4, of: spans[1])]])
         #expect(comparison.isEqual)
     }
 
     @Test("what differs is different once it had its time to arrive")
     func timeout() {
-        let version = KeyState(
+        let version = ItemVersionDigest(
             key: "k",
             timestamp: .init(time: 5, rank: 0, region: "a"),
             hash: "h"
         )
         var comparison = TableComparison(regions: ["a", "b"])
         for now in [100, 150, 250] as [UInt64] {
-            #expect(!comparison.isDecided(timeout: 100) || now == 100)
+            #expect(!comparison.areDifferencesFinal(timeout: 100) || now == 100)
             comparison.recordDigests([[digest(1)], [digest(0)]])
-            for slice in comparison.slicesToRead(max: 1) {
+            for slice in comparison.rangesToCompareByKey(max: 1) {
                 comparison.recordKeys([[version], []], of: slice, now: now)
             }
         }
-        #expect(comparison.isDecided(timeout: 100))
-        let difference = comparison.differences(timeout: 100).first
+        #expect(comparison.areDifferencesFinal(timeout: 100))
+        let difference = comparison.persistentDifferences(timeout: 100).first
         #expect(difference?.states.map(\.state) == [version, nil])
         #expect(!comparison.isEqual)
     }
 
     @Test("one stamp with two contents is a difference, however often it is read")
     func damaged() {
-        let version = KeyState(
+        let version = ItemVersionDigest(
             key: "k",
             timestamp: .init(time: 5, rank: 0, region: "a"),
             hash: "h"
@@ -211,17 +211,17 @@ private func digest(_ sum: UInt64, of span: KeySpan = .all) -> PartitionDigest {
         var comparison = TableComparison(regions: ["a", "b"])
         for now in [100, 150, 250] as [UInt64] {
             comparison.recordDigests([[digest(1)], [digest(0)]])
-            for slice in comparison.slicesToRead(max: 1) {
+            for slice in comparison.rangesToCompareByKey(max: 1) {
                 comparison.recordKeys([[version], [damaged]], of: slice, now: now)
             }
         }
-        #expect(!comparison.isEqual && comparison.isDecided(timeout: 100))
-        #expect(comparison.differences(timeout: 100).map(\.key) == ["k"])
+        #expect(!comparison.isEqual && comparison.areDifferencesFinal(timeout: 100))
+        #expect(comparison.persistentDifferences(timeout: 100).map(\.key) == ["k"])
     }
 
     @Test("a deletion and what never was are the same")
     func deletions() {
-        let deleted = KeyState(
+        let deleted = ItemVersionDigest(
             key: "k",
             timestamp: .init(time: 5, rank: 0, region: "a"),
             hash: "",
@@ -229,8 +229,8 @@ private func digest(_ sum: UInt64, of span: KeySpan = .all) -> PartitionDigest {
         )
         var item = deleted
         item.isDeleted = false
-        #expect(KeyDifference.all([("a", [deleted]), ("b", [])]).isEmpty)
-        #expect(KeyDifference.all([("a", [item]), ("b", [deleted])]).map(\.key) == ["k"])
-        #expect(KeyDifference.all([("a", [item]), ("b", [item])]).isEmpty)
+        #expect(KeyDifference.findDifferences(among: [("a", [deleted]), ("b", [])]).isEmpty)
+        #expect(KeyDifference.findDifferences(among: [("a", [item]), ("b", [deleted])]).map(\.key) == ["k"])
+        #expect(KeyDifference.findDifferences(among: [("a", [item]), ("b", [item])]).isEmpty)
     }
 }

@@ -36,8 +36,8 @@ private func node(
     ]
 }
 
-private func summarize(_ eu: [JSONValue?], _ backlog: Backlog? = nil) -> JSONValue {
-    let route = LagReport.Route(table: "bank", source: "us", destination: "eu")
+private func summarize(_ eu: [JSONValue?], _ backlog: ReplicationBacklog? = nil) -> JSONValue {
+    let route = LagReport.TableRegionPair(table: "bank", source: "us", destination: "eu")
     var summary = ClusterTransactionSummary(backlog.map { [route: $0] } ?? [:], countedAt: 20 * second)
     summary.merge(node(committed: 2).filled() as NodeAPI.Transactions, of: "us")
     for response in eu { summary.merge(response.map { $0.filled() as NodeAPI.Transactions }, of: "eu") }
@@ -50,37 +50,37 @@ private func summarize(_ eu: [JSONValue?], _ backlog: Backlog? = nil) -> JSONVal
         let json = summarize([
             node([part(at: 12, reads: [11, 12, 14])], committed: 3), node([part(at: 15)]),
         ])
-        let way = try #require(json.list("ways").first)
+        let way = try #require(json.arrayMember("ways").first)
         #expect(way["count"]?.int == 1)
         #expect(way["maxUs"]?.uint64 == 3_000_000)
         #expect(way["reads"]?.int == 2, "before the first part nobody saw one")
         #expect(way["apart"]?.int == 0)
-        let table = try #require(json.list("tables").first)
+        let table = try #require(json.arrayMember("tables").first)
         #expect(table["committed"]?.int == 5)
         #expect(table["cancelled"]?.int == 3)
     }
 
     @Test("a part without the rest is apart, if the rest could not have come unseen")
     func apart() throws {
-        let whole = try #require(summarize([node([part(at: 12)]), node()]).list("ways").first)
+        let whole = try #require(summarize([node([part(at: 12)]), node()]).arrayMember("ways").first)
         #expect(whole["apart"]?.int == 1)
         #expect(whole["untold"]?.int == 0)
         // One node was started later, or does not answer: the rest may have come there.
         for other in [node(completeSince: 11), nil] {
             let json = summarize([node([part(at: 12)]), other])
-            let way = try #require(json.list("ways").first)
+            let way = try #require(json.arrayMember("ways").first)
             #expect(way["apart"]?.int == 0)
             #expect(way["untold"]?.int == 1)
             #expect(way["maxUs"] == .null)
-            #expect(json.texts("silent") == (other == nil ? ["eu"] : []))
+            #expect(json.stringArrayMember("silent") == (other == nil ? ["eu"] : []))
             let text = TransactionView(json.filled(), TextStyle(isColored: false)).text
             #expect(text.contains("1 unknown"))
         }
         // Nothing from then is still to arrive: it came where it is forgotten.
-        let late = Backlog(changes: .exact(1), bytes: .exact(9), age: .exact(3_000_000))
-        for (backlog, untold) in [(Backlog.none, 0), (late, 0), (.unknown(heardAt: nil), 1)] {
+        let late = ReplicationBacklog(changes: .exact(1), bytes: .exact(9), age: .exact(3_000_000))
+        for (backlog, untold) in [(ReplicationBacklog.none, 0), (late, 0), (.unknown(lastResponseAt: nil), 1)] {
             let json = summarize([node([part(at: 12)]), node(completeSince: 11)], backlog)
-            #expect(try #require(json.list("ways").first)["untold"]?.int == untold)
+            #expect(try #require(json.arrayMember("ways").first)["untold"]?.int == untold)
         }
     }
 

@@ -11,7 +11,7 @@ private let quarter: JSONValue = "4000000000000000"
 /// and 12.
 @Suite("Backlogs between regions that cut a table differently") struct UnevenSummaryTests {
     private let linked: JSONValue = [["region": "us"], ["region": "eu"]]
-    private let route = LagReport.Route(table: "t", source: "us", destination: "eu")
+    private let route = LagReport.TableRegionPair(table: "t", source: "us", destination: "eu")
 
     /// By partition: its changes, and how many are acknowledged; nil without a leader.
     private func us(_ counts: [Int: (Int, Int?)]) -> JSONValue {
@@ -69,12 +69,12 @@ private let quarter: JSONValue = "4000000000000000"
         let eu = self.eu([11: [1: 60], 12: [1: 60, 3: 5]])
         let living = self.summary([us, eu])
         #expect(self.changes(living) == .exact(47))
-        let cut = CommittedCut(living.tables(among: ["us", "eu"]), living)
-        #expect(cut.missing(living).map(\.missing) == [7, 40])
-        #expect(cut.missing(living).map(\.position) == [0, nil])
+        let cut = ReplicationWatermarks(living.replicaSets(among: ["us", "eu"]), living)
+        #expect(cut.laggingRoutes(in: living).map(\.missing) == [7, 40])
+        #expect(cut.laggingRoutes(in: living).map(\.position) == [0, nil])
         let dead = self.summary([us, eu], [nil, eu])
         #expect(self.changes(dead) == .atLeast(47))
-        let stranded = dead.stranded(now: 9 * second).first { $0.region == "us" }
+        let stranded = dead.unreplicatedData(now: 9 * second).first { $0.region == "us" }
         #expect(stranded?.backlog.changes == .atLeast(47))
     }
 
@@ -84,8 +84,8 @@ private let quarter: JSONValue = "4000000000000000"
         let eu = self.eu([11: [2: 20], 12: [2: 45]])
         let living = self.summary([us, eu])
         #expect(self.changes(living) == .atMost(30))
-        let cut = CommittedCut(living.tables(among: ["us", "eu"]), living)
-        #expect(cut.missing(living).map(\.missing) == [30])
+        let cut = ReplicationWatermarks(living.replicaSets(among: ["us", "eu"]), living)
+        #expect(cut.laggingRoutes(in: living).map(\.missing) == [30])
         #expect(self.changes(self.summary([us, eu], [nil, eu])) == .atLeast(5))
         // One of the two does not answer: nothing is concluded from the other.
         #expect(self.changes(self.summary([us, self.eu([12: [2: 50]])])) == .atMost(40))
@@ -96,9 +96,9 @@ private let quarter: JSONValue = "4000000000000000"
         let us = self.us([1: (100, nil), 2: (0, 0), 3: (0, 0)])
         let all = self.summary([us, self.eu([11: [1: 100], 12: [1: 100]])])
         #expect(self.changes(all) == .exact(0))
-        #expect(!all.stranded(now: 9 * second).contains { $0.region == "us" })
+        #expect(!all.unreplicatedData(now: 9 * second).contains { $0.region == "us" })
         let some = self.summary([us, self.eu([11: [1: 90], 12: [1: 90]])])
         #expect(self.changes(some) == .atLeast(10))
-        #expect(some.stranded(now: 9 * second).contains { $0.region == "us" })
+        #expect(some.unreplicatedData(now: 9 * second).contains { $0.region == "us" })
     }
 }

@@ -50,8 +50,8 @@ private struct Partition {
             guard partition.isThere else { return nil }
             return NodeAPI.Changes { ($0.catalogVersion, $0.triggers) = (1, triggers) }
         }
-        self.summary.record(responses, polledAt: time * second, receivedAt: time * second)
-        let (metrics, events) = self.watch.sample(self.summary, now: time * second)
+        self.summary.recordPoll(responses, polledAt: time * second, receivedAt: time * second)
+        let (metrics, events) = self.watch.sampleTriggers(self.summary, now: time * second)
         return (try #require(metrics.first), events.map { "\($0.kind): \($0.text)" })
     }
 

@@ -14,7 +14,7 @@ import Timeline
             defer { server.close() }
             let here = "127.0.0.1:\(server.port)"
             let text = (lines + ["", ""]).joined(separator: "\r\n")
-                .replacing("HERE", with: here).replacing("TOKEN", with: server.pageGuard.token)
+                .replacing("HERE", with: here).replacing("TOKEN", with: server.crossOriginGuard.token)
             var parser = ResponseParser()
             var status: Int?
             await withCheckedContinuation { continuation in
@@ -100,12 +100,12 @@ import Timeline
     @Test("goes on while the machine sleeps, and times before that stay") func sleep() {
         let second: UInt64 = 1_000_000_000
         var clock = TimelineClock(startedAt: 5 * second, slept: 100 * second)
-        #expect(clock.time(4 * second) == 0)
-        #expect(clock.time(7 * second) == 2_000_000)
-        clock.detectSleep(now: 8 * second, slept: 100 * second + 900)
-        #expect(clock.time(8 * second) == 3_000_000)
-        clock.detectSleep(now: 9 * second, slept: 160 * second)
-        #expect(clock.time(7 * second) == 2_000_000)
-        #expect(clock.time(9 * second) == 64_000_000)
+        #expect(clock.timelineTime(at: 4 * second) == 0)
+        #expect(clock.timelineTime(at: 7 * second) == 2_000_000)
+        clock.detectSystemSuspend(now: 8 * second, slept: 100 * second + 900)
+        #expect(clock.timelineTime(at: 8 * second) == 3_000_000)
+        clock.detectSystemSuspend(now: 9 * second, slept: 160 * second)
+        #expect(clock.timelineTime(at: 7 * second) == 2_000_000)
+        #expect(clock.timelineTime(at: 9 * second) == 64_000_000)
     }
 }

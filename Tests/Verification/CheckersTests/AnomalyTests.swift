@@ -190,7 +190,7 @@ import Testing
         story.put("b", over: "a", at: HistoryTimestamp(9, 0))
         story.get("a", strong: false)
         let report = story.judged()[.readYourWrites]
-        #expect(report?.verdict == .valid && report?.metric("where nothing is promised") == 1)
+        #expect(report?.verdict == .valid && report?.metric(named: "where nothing is promised") == 1)
         var plan = CheckPlan(checks: [.readYourWrites])
         plan.isStrict = true
         #expect(story.judged(plan).verdict.isInvalid)
@@ -206,7 +206,7 @@ import Testing
         story.get("b", at: HistoryTimestamp(9, 1))
         let result = story.judged()[.readYourWrites]
         #expect(result?.verdict == .valid)
-        #expect(result?.metric("own value overwritten by others") == 1)
+        #expect(result?.metric(named: "own value overwritten by others") == 1)
     }
 
     @Test("an absence breaks a session, unless a delete explains it")
@@ -274,10 +274,10 @@ import Testing
         story.get("a", client: 2, strong: false)
         let result = try #require(story.judged()[.staleness])
         #expect(result.verdict == .valid)
-        #expect(result.metric("eventual reads") == 2 && result.metric("eventual stale") == 1)
-        #expect(result.metric("eventual versions max") == 2)
-        #expect(result.metric("eventual max") == 105_000_000)
-        #expect(result.metric("eventual p50") == 0)
+        #expect(result.metric(named: "eventual reads") == 2 && result.metric(named: "eventual stale") == 1)
+        #expect(result.metric(named: "eventual versions max") == 2)
+        #expect(result.metric(named: "eventual max") == 105_000_000)
+        #expect(result.metric(named: "eventual p50") == 0)
         var plan = CheckPlan()
         plan.stalenessMax = 105_000_000
         #expect(story.judged(plan)[.staleness]?.verdict == .valid)

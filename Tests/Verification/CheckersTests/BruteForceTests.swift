@@ -42,10 +42,10 @@ private struct Comparison {
     private mutating func flushGood() {
         defer { self.goodOnes = [] }
         guard let result = Self.judge(self.goodOnes) else { return }
-        let undecided = result.metric("undecided") ?? 0
+        let undecided = result.metric(named: "undecided") ?? 0
         if result.violations == 0, undecided == 0 { return }
         for history in self.goodOnes {
-            guard let result = Self.judge([history]), result.judged > 0 else { continue }
+            guard let result = Self.judge([history]), result.checkedCount > 0 else { continue }
             if result.verdict != .valid {
                 Issue.record("good, and found \(result.verdict): \(history)")
                 return

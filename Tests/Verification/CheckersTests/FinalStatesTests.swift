@@ -4,14 +4,14 @@ import Testing
 
 /// What only final states can show is never passed over in silence.
 @Suite("A history without final states says what was not judged") struct FinalStatesTests {
-    private let names: [Check] = [.convergence, .rightWinner, .nothingLost]
+    private let names: [ConsistencyCheck] = [.convergence, .rightWinner, .nothingLost]
 
     private func report(note: String?, _ plan: CheckPlan = CheckPlan()) -> CheckReport {
         var story = Story(host: .gateway)
         story.put("a", over: nil)
         var history = story.history
-        if let note { history.append(.note(HistoryNote(history.names.text(note), time: .max))) }
-        return HistoryChecker.check(history, plan)
+        if let note { history.append(.note(HistoryNote(history.names.internString(note), time: .max))) }
+        return HistoryChecker.runChecks(on: history, plan: plan)
     }
 
     @Test("with the reason that it gives itself, and the verdict is not good")

@@ -4,7 +4,7 @@ import History
 extension History {
     /// The first event that `change` accepts; completions come with their invocations.
     mutating func edit(
-        _ change: (inout HistoryNames, inout HistoryEvent, Invocation?) -> Bool
+        _ change: (inout HistoryStringTable, inout HistoryEvent, Invocation?) -> Bool
     ) -> Bool {
         var open: [UInt64: Invocation] = [:]
         for index in self.events.indices {
@@ -48,7 +48,7 @@ extension History {
         }
     }
 
-    mutating func editApplication(_ change: (inout ApplyEvent) -> Bool) -> Bool {
+    mutating func editApplication(_ change: (inout ReplicaApplyEvent) -> Bool) -> Bool {
         self.edit { _, event, _ in
             guard case .apply(var record) = event, change(&record) else { return false }
             event = .apply(record)
@@ -56,7 +56,7 @@ extension History {
         }
     }
 
-    mutating func editFinal(_ change: (inout FinalState) -> Bool) -> Bool {
+    mutating func editFinal(_ change: (inout FinalReplicaState) -> Bool) -> Bool {
         self.edit { _, event, _ in
             guard case .final(var state) = event, change(&state) else { return false }
             event = .final(state)
@@ -65,7 +65,7 @@ extension History {
     }
 
     /// Removes live final states; false if there were none.
-    mutating func removeFinals(_ isGone: (FinalState) -> Bool) -> Bool {
+    mutating func removeFinals(_ isGone: (FinalReplicaState) -> Bool) -> Bool {
         let before = self.events.count
         self.events.removeAll { event in
             guard case .final(let state) = event, state.write.name != nil else { return false }
@@ -78,7 +78,7 @@ extension History {
     mutating func ageFinals() -> Bool {
         let replaced = self.replacements()
         let timestamps = self.timestamps()
-        var chosen: KeyName?
+        var chosen: InternedKey?
         for index in self.events.indices {
             guard case .final(var state) = self.events[index], let write = state.write.name,
                 case .write(let older) = replaced[write], let timestamp = timestamps[older],
@@ -96,7 +96,7 @@ extension History {
     mutating func undeleteFinals() -> Bool {
         let replaced = self.replacements()
         let timestamps = self.timestamps()
-        var chosen: KeyName?
+        var chosen: InternedKey?
         for index in self.events.indices {
             guard case .final(var state) = self.events[index], state.isDelete,
                 let write = state.write.name, case .write(let older) = replaced[write],
@@ -125,23 +125,23 @@ extension History {
     }
 
     /// What each acknowledged write replaced.
-    func replacements() -> [WriteName: ObservedValue] {
-        var replaced: [WriteName: ObservedValue] = [:]
+    func replacements() -> [InternedWriteID: ObservedValue] {
+        var replaced: [InternedWriteID: ObservedValue] = [:]
         for (invocation, completion) in self.completions() {
             if let write = invocation.write { replaced[write] = completion.previous }
         }
         return replaced
     }
 
-    func timestamps() -> [WriteName: HistoryTimestamp] {
-        var timestamps: [WriteName: HistoryTimestamp] = [:]
+    func timestamps() -> [InternedWriteID: HistoryTimestamp] {
+        var timestamps: [InternedWriteID: HistoryTimestamp] = [:]
         for (invocation, completion) in self.completions() {
             if let write = invocation.write, let timestamp = completion.timestamp { timestamps[write] = timestamp }
         }
         return timestamps
     }
 
-    func valuesRead() -> Set<WriteName> {
+    func valuesRead() -> Set<InternedWriteID> {
         Set(
             self.completions().compactMap { invocation, completion in
                 invocation.operation == .get && invocation.isConsistent
@@ -161,13 +161,13 @@ extension History {
     }
 
     /// By read: what was replaced by the item it saw, when the replacement was over before it.
-    func stalerValues() -> [UInt64: WriteName] {
-        var ended: [WriteName: UInt64] = [:]
+    func stalerValues() -> [UInt64: InternedWriteID] {
+        var ended: [InternedWriteID: UInt64] = [:]
         for (invocation, completion) in self.completions() {
             if let write = invocation.write { ended[write] = completion.time }
         }
         let replaced = self.replacements()
-        var found: [UInt64: WriteName] = [:]
+        var found: [UInt64: InternedWriteID] = [:]
         for (invocation, completion) in self.completions() where invocation.operation == .get {
             guard let seen = completion.write.name, let end = ended[seen],
                 end < invocation.time, case .write(let older) = replaced[seen]
@@ -178,9 +178,9 @@ extension History {
     }
 
     /// By operation: whether its client had written the key before, and was told so.
-    func ownWritesBefore() -> [UInt64: WriteName] {
-        var found: [UInt64: WriteName] = [:]
-        var written: [UInt64: WriteName] = [:]
+    func ownWritesBefore() -> [UInt64: InternedWriteID] {
+        var found: [UInt64: InternedWriteID] = [:]
+        var written: [UInt64: InternedWriteID] = [:]
         var open: [UInt64: Invocation] = [:]
         for event in self.events {
             switch event {

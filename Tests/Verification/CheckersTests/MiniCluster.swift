@@ -21,7 +21,7 @@ struct MiniCluster {
     }
 
     private struct Version {
-        var write: WriteName
+        var write: InternedWriteID
         var timestamp: HistoryTimestamp
         var isDelete: Bool
     }
@@ -33,7 +33,7 @@ struct MiniCluster {
         /// By source region: what has not arrived, per destination.
         var inbox: [(key: Int, version: Version)] = []
         /// What the second replica has not applied.
-        var behind: [ApplyEvent] = []
+        var behind: [ReplicaApplyEvent] = []
         /// What the second replica holds, by key.
         var follower: [Version?]
     }
@@ -44,7 +44,7 @@ struct MiniCluster {
         var region: Int
         var key: Int
         var kind: OperationKind
-        var write: WriteName?
+        var write: InternedWriteID?
         var condition: WriteCondition
         var isStrong: Bool
         /// The answer, once it took effect.
@@ -60,8 +60,8 @@ struct MiniCluster {
     private var time: UInt64 = 1_000
     private var lastID: UInt64 = 0
     private var clocks: [UInt64]
-    private let keys: [KeyName]
-    private let nodes: [[NodeName]]
+    private let keys: [InternedKey]
+    private let nodes: [[InternedNode]]
 
     init(seed: UInt64, _ settings: Settings = Settings()) {
         self.settings = settings
@@ -70,14 +70,14 @@ struct MiniCluster {
         self.history = History(
             header: HistoryHeader(host: .simulation, seed: "\(seed)", regions: names)
         )
-        var keys: [KeyName] = []
+        var keys: [InternedKey] = []
         for key in 0..<settings.keys {
-            keys.append(self.history.names.key("k\(key)", table: "t"))
+            keys.append(self.history.names.internKey("k\(key)", table: "t"))
         }
-        var nodes: [[NodeName]] = []
+        var nodes: [[InternedNode]] = []
         for name in names {
-            let leader = self.history.names.node(name + "-a")
-            nodes.append([leader, self.history.names.node(name + "-b")])
+            let leader = self.history.names.internNode(name + "-a")
+            nodes.append([leader, self.history.names.internNode(name + "-b")])
         }
         self.keys = keys
         self.nodes = nodes
@@ -156,7 +156,7 @@ struct MiniCluster {
             region: region,
             key: key,
             kind: kind,
-            write: kind.isWrite ? self.history.names.write("w\(self.lastID)") : nil,
+            write: kind.isWrite ? self.history.names.internWrite("w\(self.lastID)") : nil,
             condition: condition,
             isStrong: self.chance.below(10) >= self.settings.weakReads,
             response: nil,
@@ -180,7 +180,7 @@ struct MiniCluster {
     private mutating func end(_ client: Int, _ operation: Running, _ response: HistoryEvent) {
         self.running[client] = nil
         let now = self.tick()
-        let error = self.history.names.text("time-out")
+        let error = self.history.names.internString("time-out")
         if operation.isDoubtful {
             return self.history.append(.info(IndeterminateOperation(id: operation.id, error: error, time: now)))
         }
@@ -208,7 +208,7 @@ struct MiniCluster {
             )
         }
         guard Self.holds(operation.condition, seen), let write = operation.write else {
-            let error = self.history.names.text(FailedOperation.conditionFailed)
+            let error = self.history.names.internString(FailedOperation.conditionFailed)
             return .fail(FailedOperation(id: operation.id, error: error, previous: seen, time: 0))
         }
         // A delete of nothing leaves no trace.
@@ -253,7 +253,7 @@ struct MiniCluster {
         let held = self.regions[region].items[key]
         let isNewer = held.map { $0.timestamp < version.timestamp } ?? true
         self.regions[region].sequence += 1
-        let application = ApplyEvent(
+        let application = ReplicaApplyEvent(
             node: self.nodes[region][0],
             region: RegionRank(region),
             partition: UInt64(region),
@@ -263,7 +263,7 @@ struct MiniCluster {
             isDelete: version.isDelete,
             timestamp: version.timestamp,
             decision: isNewer ? .applied : .older,
-            against: held?.timestamp,
+            comparedWith: held?.timestamp,
             time: self.tick()
         )
         self.history.append(.apply(application))
@@ -305,7 +305,7 @@ struct MiniCluster {
                 .enumerated()
             {
                 for (key, item) in items.enumerated() {
-                    let state = FinalState(
+                    let state = FinalReplicaState(
                         node: self.nodes[region][index],
                         region: RegionRank(region),
                         key: self.keys[key],

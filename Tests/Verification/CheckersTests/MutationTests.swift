@@ -6,7 +6,7 @@ import Testing
 struct Mutation: CustomTestStringConvertible, Sendable {
     var name: String
     /// Which check must find it.
-    var check: Check
+    var check: ConsistencyCheck
     var settings = MiniCluster.Settings()
     var isStrict = false
     /// Nil when the history offers no place for it.
@@ -23,12 +23,12 @@ struct Mutation: CustomTestStringConvertible, Sendable {
         settings.clockStep = seed % 5 == 0 ? 40 : 1
         settings.hasDeletes = seed % 4 != 0
         let history = MiniCluster.history(seed: seed, settings)
-        let report = HistoryChecker.check(history)
+        let report = HistoryChecker.runChecks(on: history)
         for result in report.results where !result.verdict.isValid {
             Issue.record("seed \(seed): \(result.check.rawValue): \(result.verdict)")
         }
         #expect(report.results.count >= 14)
-        let judged = report[.linearizability]?.judged ?? 0
+        let judged = report[.linearizability]?.checkedCount ?? 0
         #expect(judged > 0)
     }
 
@@ -37,8 +37,8 @@ struct Mutation: CustomTestStringConvertible, Sendable {
         for seed in 0..<20 as Range<UInt64> {
             let history = MiniCluster.history(seed: seed)
             let read = try History(parsing: history.encoded())
-            let (before, after) = (HistoryChecker.check(history), HistoryChecker.check(read))
-            #expect(before.results.map(\.judged) == after.results.map(\.judged))
+            let (before, after) = (HistoryChecker.runChecks(on: history), HistoryChecker.runChecks(on: read))
+            #expect(before.results.map(\.checkedCount) == after.results.map(\.checkedCount))
             #expect(before.results.map(\.metrics) == after.results.map(\.metrics))
         }
     }
@@ -59,9 +59,9 @@ struct Mutation: CustomTestStringConvertible, Sendable {
             fits += 1
             var plan = CheckPlan(checks: [.staleness])
             plan.stalenessMax = 0
-            #expect(HistoryChecker.check(history, plan).verdict.isInvalid, "seed \(seed)")
+            #expect(HistoryChecker.runChecks(on: history, plan: plan).verdict.isInvalid, "seed \(seed)")
             plan.stalenessMax = 1_000_000_000
-            #expect(HistoryChecker.check(history, plan).verdict == .valid, "seed \(seed)")
+            #expect(HistoryChecker.runChecks(on: history, plan: plan).verdict == .valid, "seed \(seed)")
         }
         #expect(fits >= 5)
     }
@@ -75,7 +75,7 @@ struct Mutation: CustomTestStringConvertible, Sendable {
             fits += 1
             var plan = CheckPlan(checks: [mutation.check])
             plan.isStrict = mutation.isStrict
-            let verdict = HistoryChecker.check(history, plan)[mutation.check]?.verdict
+            let verdict = HistoryChecker.runChecks(on: history, plan: plan)[mutation.check]?.verdict
             if verdict?.isInvalid != true {
                 Issue.record("seed \(seed): \(mutation.name): \(String(describing: verdict))")
                 return
@@ -115,7 +115,7 @@ extension Mutation {
 
     private static let clients: [Mutation] = [
         Mutation(name: "a read of what nobody wrote", check: .linearizability, settings: single) {
-            let ghost = $0.names.write("ghost")
+            let ghost = $0.names.internWrite("ghost")
             return $0.editRead { $1.write = .write(ghost) }
         },
         Mutation(name: "a stale strong read", check: .linearizability, settings: single) {
@@ -144,7 +144,7 @@ extension Mutation {
                 guard case .ok(let completion) = event, let write = invocation?.write,
                     seen.contains(write)
                 else { return false }
-                let error = names.text("ValidationException")
+                let error = names.internString("ValidationException")
                 event = .fail(FailedOperation(id: completion.id, error: error, time: completion.time))
                 return true
             }
@@ -195,21 +195,21 @@ extension Mutation {
     private static let replicas: [Mutation] = [
         Mutation(name: "an older version wins", check: .decisions) { history in
             history.editApplication { record in
-                guard record.decision == .older, record.against != nil else { return false }
+                guard record.decision == .older, record.comparedWith != nil else { return false }
                 record.decision = .applied
                 return true
             }
         },
         Mutation(name: "a newer version is refused", check: .decisions) { history in
             history.editApplication { record in
-                guard record.decision == .applied, record.against != nil else { return false }
+                guard record.decision == .applied, record.comparedWith != nil else { return false }
                 record.decision = .older
                 return true
             }
         },
         Mutation(name: "a tie goes to the lower rank", check: .ties, settings: ties) { history in
             history.editApplication { record in
-                guard let against = record.against, against.time == record.timestamp.time,
+                guard let against = record.comparedWith, against.time == record.timestamp.time,
                     against.region != record.timestamp.region
                 else { return false }
                 record.decision = record.decision == .applied ? .older : .applied
@@ -247,7 +247,7 @@ extension Mutation {
             }
         },
         Mutation(name: "a follower applies another item", check: .replicasAgree) { history in
-            let other = history.names.write("other")
+            let other = history.names.internWrite("other")
             var count = 0
             return history.editApplication { record in
                 count += record.decision == .applied ? 1 : 0

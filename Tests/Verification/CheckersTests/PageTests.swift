@@ -5,7 +5,7 @@ import Testing
 /// One event of honest pages changed in a way that somebody must see.
 struct PageMutation: CustomTestStringConvertible, Sendable {
     var name: String
-    var check = Check.pages
+    var check = ConsistencyCheck.pages
     var settings = PageWorld.Settings()
     /// Returns the changed events, or nil when the history offers no place for it.
     var corrupt: @Sendable (History) -> [HistoryEvent]?
@@ -18,12 +18,12 @@ struct PageMutation: CustomTestStringConvertible, Sendable {
     func honest(seed: UInt64) throws {
         let history = PageWorld(seed: seed).history
         for history in [history, try History(parsing: history.encoded())] {
-            let report = HistoryChecker.check(history)
+            let report = HistoryChecker.runChecks(on: history)
             for result in report.results where !result.verdict.isValid {
                 Issue.record("seed \(seed): \(result.check.rawValue): \(result.verdict)")
             }
-            #expect(report[.pages]?.judged ?? 0 > 10)
-            #expect(report[.pages]?.metric("compared at rest") ?? 0 > 0)
+            #expect(report[.pages]?.checkedCount ?? 0 > 10)
+            #expect(report[.pages]?.metric(named: "compared at rest") ?? 0 > 0)
         }
     }
 
@@ -49,7 +49,7 @@ struct PageMutation: CustomTestStringConvertible, Sendable {
             guard let events = mutation.corrupt(history) else { continue }
             fits += 1
             history.events = events
-            let verdict = HistoryChecker.check(history, CheckPlan(checks: [mutation.check])).verdict
+            let verdict = HistoryChecker.runChecks(on: history, plan: CheckPlan(checks: [mutation.check])).verdict
             guard verdict.isInvalid else {
                 Issue.record("seed \(seed): \(mutation.name): \(verdict)")
                 return
@@ -123,8 +123,8 @@ extension PageMutation {
         },
         PageMutation(name: "a strong page shows an older version", check: .linearizability) {
             history in
-            var former: [WriteName: WriteName] = [:]
-            var writes: [UInt64: WriteName] = [:]
+            var former: [InternedWriteID: InternedWriteID] = [:]
+            var writes: [UInt64: InternedWriteID] = [:]
             for event in history.events {
                 if case .invoke(let invocation) = event { writes[invocation.id] = invocation.write }
                 guard case .ok(let completion) = event, let write = writes[completion.id],
@@ -184,7 +184,7 @@ extension PageMutation {
                     return event
                 }
                 // A text that the history has, and that no sort key precedes.
-                request.range = RowRange(.less, request.order)
+                request.range = SortKeyRangeCondition(.less, request.keyTypes)
                 return .pageRequest(request)
             }
         },

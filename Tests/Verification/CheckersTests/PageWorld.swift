@@ -14,7 +14,7 @@ struct PageWorld {
     }
 
     private struct Version {
-        var write: WriteName
+        var write: InternedWriteID
         var timestamp: HistoryTimestamp
         var number: Int
     }
@@ -59,7 +59,7 @@ struct PageWorld {
     }
 
     private mutating func put(_ key: Int) {
-        let name = self.history.names.write("w\(self.lastID + 1)")
+        let name = self.history.names.internWrite("w\(self.lastID + 1)")
         let timestamp = HistoryTimestamp(self.lastID + 1, 0)
         let version = Version(write: name, timestamp: timestamp, number: self.chance.below(30) - 10)
         self.change(key, .put, to: version)
@@ -73,8 +73,8 @@ struct PageWorld {
             client: 1,
             region: 0,
             operation: kind,
-            key: self.history.names.key(Self.text(key), table: "t"),
-            write: self.history.names.write("w\(self.lastID)"),
+            key: self.history.names.internKey(Self.text(key), table: "t"),
+            write: self.history.names.internWrite("w\(self.lastID)"),
             time: self.now()
         )
         self.history.append(.invoke(invocation))
@@ -92,23 +92,23 @@ struct PageWorld {
         let isBackward = self.chance.oneIn(2)
         let limit = 1 + self.chance.below(6)
         let filter = self.chance.oneIn(3) ? "\(self.chance.below(3))" : nil
-        var after: (place: (Int, Int), text: TextName)?
+        var after: (place: (Int, Int), text: InternedString)?
         while true {
             self.lastID += 1
             var request = PageRequest(
                 id: self.lastID,
                 client: 1,
                 region: 0,
-                table: self.history.names.table("t"),
-                order: self.history.names.text(isIndex ? "SN" : "SS"),
+                table: self.history.names.internTable("t"),
+                keyTypes: self.history.names.internString(isIndex ? "SN" : "SS"),
                 time: self.now()
             )
-            request.index = isIndex ? self.history.names.text("by") : nil
-            request.prefix = self.history.names.text("p")
+            request.index = isIndex ? self.history.names.internString("by") : nil
+            request.prefix = self.history.names.internString("p")
             request.isBackward = isBackward
             request.isConsistent = !isIndex
             request.limit = UInt64(limit)
-            request.filter = filter.map { self.history.names.text($0) }
+            request.filter = filter.map { self.history.names.internString($0) }
             request.after = after?.text
             self.history.append(.pageRequest(request))
             after = self.page(request, after?.place, limit, isIndex, filter)
@@ -124,7 +124,7 @@ struct PageWorld {
         _ limit: Int,
         _ isIndex: Bool,
         _ filter: String?
-    ) -> (place: (Int, Int), text: TextName)? {
+    ) -> (place: (Int, Int), text: InternedString)? {
         var places = self.items.indices.compactMap { key in
             self.items[key].map { (isIndex ? $0.number : 0, key) }
         }
@@ -136,19 +136,19 @@ struct PageWorld {
         let seen = places.prefix(limit)
         for place in seen {
             guard let version = self.items[place.1] else { continue }
-            let name = self.history.names.display(version.write)
+            let name = self.history.names.displayName(version.write)
             if let filter, !name.contains(filter) { continue }
             let row = PageRow(
                 id: request.id,
-                key: self.history.names.key(Self.text(place.1), table: "t"),
+                key: self.history.names.internKey(Self.text(place.1), table: "t"),
                 write: .write(version.write),
-                indexKey: isIndex ? self.history.names.text("p|\(place.0)") : nil
+                indexKey: isIndex ? self.history.names.internString("p|\(place.0)") : nil
             )
             self.history.append(.row(row))
         }
         let last = seen.count == limit ? seen.last : nil
-        let text = last.map { self.history.names.text("\($0.0)/\($0.1)") }
-        self.history.append(.page(PageEnd(id: request.id, last: text, time: self.now())))
+        let text = last.map { self.history.names.internString("\($0.0)/\($0.1)") }
+        self.history.append(.page(PageCompletion(id: request.id, last: text, time: self.now())))
         guard let last, let text else { return nil }
         return (last, text)
     }

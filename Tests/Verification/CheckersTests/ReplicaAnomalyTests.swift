@@ -115,7 +115,7 @@ import Testing
         story.apply("w2", on: "n", sequence: 3, at: timestamps[2])
         story.apply("w3", on: "n", sequence: 4, at: HistoryTimestamp(40, 0))
         #expect(story.judged().verdict == .valid)
-        #expect(story.judged()[.monotoneReplicas]?.metric("repeated after restarts") == 2)
+        #expect(story.judged()[.monotoneReplicas]?.metric(named: "repeated after restarts") == 2)
         story.apply("w4", on: "n", sequence: 2, at: HistoryTimestamp(50, 0))
         #expect(story.verdict(.replicasAgree)?.isInvalid == true)
     }
@@ -154,7 +154,7 @@ import Testing
         story.apply("a", on: "m", of: 1, sequence: 2, at: self.early, .older, against: self.late)
         let result = try #require(story.judged()[.conflicts])
         #expect(result.verdict == .valid)
-        #expect(result.metric("true conflicts") == 1 && result.metric("skew inversions") == 0)
+        #expect(result.metric(named: "true conflicts") == 1 && result.metric(named: "skew inversions") == 0)
         #expect(
             result.notices == [
                 "t/k: a (10 us-east-1) lost to b (20 eu-west-1), a concurrent write"
@@ -182,7 +182,7 @@ import Testing
         story.apply("b", on: "m", of: 1, sequence: 2, at: self.late, .older, against: ahead)
         story.apply("b", on: "n", of: 0, sequence: 2, at: self.late, .older, against: ahead)
         let result = try #require(story.judged()[.conflicts])
-        #expect(result.metric("skew inversions") == 1 && result.metric("true conflicts") == 0)
+        #expect(result.metric(named: "skew inversions") == 1 && result.metric(named: "true conflicts") == 0)
         #expect(result.notices.first?.hasSuffix("an earlier write (clock skew)") == true)
     }
 
@@ -267,7 +267,7 @@ import Testing
     func nothingToJudge() {
         let story = Story()
         #expect(story.judged().results.isEmpty)
-        for check in Check.allCases { #expect(story.verdict(check)?.isUnknown == true) }
+        for check in ConsistencyCheck.allCases { #expect(story.verdict(check)?.isUnknown == true) }
         var broken = Story()
         let id = broken.begin(.put, "a")
         broken.wrote(id)

@@ -9,7 +9,7 @@ struct Story {
     private var lastID: UInt64 = 0
     var nextID: UInt64 { self.lastID + 1 }
 
-    init(host: HistoryHost = .simulation) {
+    init(host: HistoryRecorderKind = .simulation) {
         self.history = History(header: HistoryHeader(host: host, regions: Self.regions))
     }
 
@@ -20,11 +20,11 @@ struct Story {
         return self.time
     }
 
-    mutating func key(_ key: String) -> KeyName { self.history.names.key(key, table: "t") }
+    mutating func key(_ key: String) -> InternedKey { self.history.names.internKey(key, table: "t") }
 
     mutating func observed(_ text: String?) -> ObservedValue {
         guard let text else { return .nothing }
-        return text == "?" ? .unknown : .write(self.history.names.write(text))
+        return text == "?" ? .unknown : .write(self.history.names.internWrite(text))
     }
 
     // MARK: Operations: `?` is not known, nil is no item
@@ -46,7 +46,7 @@ struct Story {
             region: region,
             operation: operation,
             key: self.key(key),
-            write: write.map { self.history.names.write($0) },
+            write: write.map { self.history.names.internWrite($0) },
             condition: condition,
             isConsistent: operation == .get && strong,
             transaction: transaction,
@@ -69,7 +69,7 @@ struct Story {
     }
 
     mutating func refused(_ id: UInt64, saw previous: String? = "?") {
-        let error = self.history.names.text(FailedOperation.conditionFailed)
+        let error = self.history.names.internString(FailedOperation.conditionFailed)
         let previous = self.observed(previous)
         self.history.append(
             .fail(FailedOperation(id: id, error: error, previous: previous, time: self.now()))
@@ -77,12 +77,12 @@ struct Story {
     }
 
     mutating func failed(_ id: UInt64, _ error: String = "ValidationException") {
-        let error = self.history.names.text(error)
+        let error = self.history.names.internString(error)
         self.history.append(.fail(FailedOperation(id: id, error: error, time: self.now())))
     }
 
     mutating func lost(_ id: UInt64) {
-        let error = self.history.names.text("time-out")
+        let error = self.history.names.internString("time-out")
         self.history.append(.info(IndeterminateOperation(id: id, error: error, time: self.now())))
     }
 
@@ -124,7 +124,7 @@ struct Story {
 
     /// The region makes the table, or gets a replica of another region's.
     mutating func disassociate(_ region: RegionRank) {
-        let (table, time) = (self.history.names.table("t"), self.now())
+        let (table, time) = (self.history.names.internTable("t"), self.now())
         self.history.append(.disassociate(ReplicaDisassociation(table, in: region, time: time)))
     }
 
@@ -134,14 +134,14 @@ struct Story {
         isLoaded: Bool = false,
         isStrong: Bool = false
     ) {
-        let table = self.history.names.table("t")
+        let table = self.history.names.internTable("t")
         self.history.append(
             .table(
                 TableCreationEvent(
                     table,
                     in: region,
                     from: origin,
-                    isLoaded: isLoaded,
+                    isPreloaded: isLoaded,
                     isStrong: isStrong,
                     time: self.now()
                 )
@@ -160,18 +160,18 @@ struct Story {
             id: self.lastID,
             client: 1,
             region: region,
-            table: self.history.names.table("t"),
-            order: self.history.names.text("S"),
+            table: self.history.names.internTable("t"),
+            keyTypes: self.history.names.internString("S"),
             time: self.now()
         )
         request.isConsistent = true
-        request.filter = filter.map { self.history.names.text($0) }
+        request.filter = filter.map { self.history.names.internString($0) }
         self.history.append(.pageRequest(request))
         for (key, write) in rows {
             let row = PageRow(id: self.lastID, key: self.key(key), write: self.observed(write))
             self.history.append(.row(row))
         }
-        self.history.append(.page(PageEnd(id: self.lastID, last: nil, time: self.now())))
+        self.history.append(.page(PageCompletion(id: self.lastID, last: nil, time: self.now())))
     }
 
     // MARK: Replicas
@@ -188,8 +188,8 @@ struct Story {
         against: HistoryTimestamp? = nil,
         key: String = "k"
     ) {
-        let application = ApplyEvent(
-            node: self.history.names.node(node),
+        let application = ReplicaApplyEvent(
+            node: self.history.names.internNode(node),
             region: region,
             partition: partition ?? UInt64(region) + 1,
             sequence: sequence,
@@ -198,7 +198,7 @@ struct Story {
             isDelete: isDelete,
             timestamp: timestamp,
             decision: decision,
-            against: against,
+            comparedWith: against,
             time: self.now()
         )
         self.history.append(.apply(application))
@@ -211,8 +211,8 @@ struct Story {
         at timestamp: HistoryTimestamp? = nil,
         isDelete: Bool = false
     ) {
-        let state = FinalState(
-            node: self.history.names.node(node),
+        let state = FinalReplicaState(
+            node: self.history.names.internNode(node),
             region: region,
             key: self.key("k"),
             write: self.observed(write),
@@ -224,9 +224,9 @@ struct Story {
 
     // MARK: Verdicts
 
-    func judged(_ plan: CheckPlan = CheckPlan()) -> CheckReport { HistoryChecker.check(self.history, plan) }
+    func judged(_ plan: CheckPlan = CheckPlan()) -> CheckReport { HistoryChecker.runChecks(on: self.history, plan: plan) }
 
-    func verdict(_ check: Check) -> Verdict? {
+    func verdict(_ check: ConsistencyCheck) -> Verdict? {
         self.judged(CheckPlan(checks: [check]))[check]?.verdict
     }
 }

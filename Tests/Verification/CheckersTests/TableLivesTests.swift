@@ -4,7 +4,7 @@ import Testing
 
 @Suite("A table that is made under the name of another begins empty") struct TableLivesTests {
     /// What was there is deleted with the table; other items are written to the next one.
-    private func madeAgain(host: HistoryHost = .gateway) -> Story {
+    private func madeAgain(host: HistoryRecorderKind = .gateway) -> Story {
         var story = Story(host: host)
         story.makeTable()
         story.put("a", over: nil, at: HistoryTimestamp(5, 0))

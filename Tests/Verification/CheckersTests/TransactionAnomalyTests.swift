@@ -315,6 +315,6 @@ import Testing
         story.put("a", over: nil)
         #expect(story.judged()[.transactions] == nil)
         #expect(story.verdict(.transactions)?.isUnknown == true)
-        #expect(MemoryLayout<Checkers.Operation>.stride == 80)
+        #expect(MemoryLayout<Checkers.HistoryOperation>.stride == 80)
     }
 }

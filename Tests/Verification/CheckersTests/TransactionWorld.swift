@@ -22,7 +22,7 @@ struct TransactionWorld {
     }
 
     private struct Item {
-        var write: WriteName
+        var write: InternedWriteID
         var timestamp: HistoryTimestamp
         var isDelete: Bool
     }
@@ -31,7 +31,7 @@ struct TransactionWorld {
         var id: UInt64
         var key: Int
         var kind: OperationKind
-        var write: WriteName?
+        var write: InternedWriteID?
         var condition = WriteCondition.none
         var isStrong = true
         var seen = ObservedValue.unknown
@@ -70,8 +70,8 @@ struct TransactionWorld {
     private var requests: [Request?]
     /// What goes on although its client was told that nobody knows.
     private var orphans: [Request] = []
-    private let keys: [KeyName]
-    private let nodes: [NodeName]
+    private let keys: [InternedKey]
+    private let nodes: [InternedNode]
     private var time: UInt64 = 1_000
     private var lastID: UInt64 = 0
 
@@ -88,8 +88,8 @@ struct TransactionWorld {
         var history = History(
             header: HistoryHeader(host: .simulation, seed: "\(seed)", regions: names)
         )
-        self.keys = (0..<settings.keys).map { history.names.key("k\($0)", table: "t") }
-        self.nodes = names.map { history.names.node($0) }
+        self.keys = (0..<settings.keys).map { history.names.internKey("k\($0)", table: "t") }
+        self.nodes = names.map { history.names.internNode($0) }
         self.history = history
         let region = Region(
             items: [Item?](repeating: nil, count: settings.keys),
@@ -159,7 +159,7 @@ struct TransactionWorld {
             if !isRead, !isTransaction || !self.chance.oneIn(5) {
                 let isDelete = self.chance.below(10) < self.settings.deletes
                 part.kind = isDelete ? .delete : self.chance.oneIn(2) ? .put : .update
-                part.write = self.history.names.write("w\(self.lastID)")
+                part.write = self.history.names.internWrite("w\(self.lastID)")
             }
             if !isRead, self.chance.oneIn(6) { part.condition = .exists(self.chance.oneIn(2)) }
             parts.append(part)
@@ -192,7 +192,7 @@ struct TransactionWorld {
         let now = self.tick()
         for part in request.parts {
             if request.isDoubtful {
-                let error = self.history.names.text("time-out")
+                let error = self.history.names.internString("time-out")
                 self.history.append(
                     part.kind == .get
                         ? .fail(FailedOperation(id: part.id, error: error, time: now))
@@ -200,7 +200,7 @@ struct TransactionWorld {
                 )
             } else if let error = request.error {
                 let name = part.isRefused ? FailedOperation.conditionFailed : error
-                let text = self.history.names.text(name)
+                let text = self.history.names.internString(name)
                 let seen = part.isRefused ? part.seen : .unknown
                 self.history.append(
                     .fail(FailedOperation(id: part.id, error: text, previous: seen, time: now))
@@ -285,7 +285,7 @@ struct TransactionWorld {
         if isNewer { self.regions[region].items[key] = item }
         guard self.settings.hasLines else { return }
         self.regions[region].sequence += 1
-        let application = ApplyEvent(
+        let application = ReplicaApplyEvent(
             node: self.nodes[region],
             region: RegionRank(region),
             partition: UInt64(region),
@@ -296,7 +296,7 @@ struct TransactionWorld {
             isDelete: item.isDelete,
             timestamp: item.timestamp,
             decision: isNewer ? .applied : .older,
-            against: held?.timestamp,
+            comparedWith: held?.timestamp,
             time: self.tick()
         )
         self.history.append(.apply(application))
@@ -316,7 +316,7 @@ struct TransactionWorld {
         for (rank, region) in self.regions.enumerated() {
             for (key, item) in region.items.enumerated() {
                 let isLive = item.map { !$0.isDelete } ?? false
-                let state = FinalState(
+                let state = FinalReplicaState(
                     node: self.nodes[rank],
                     region: RegionRank(rank),
                     key: self.keys[key],

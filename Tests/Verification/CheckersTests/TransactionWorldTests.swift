@@ -13,11 +13,11 @@ import Testing
     @Test("pass every check, in one region and in several", arguments: 0..<400 as Range<UInt64>)
     func honest(seed: UInt64) {
         let history = TransactionWorld.history(seed: seed, Self.settings(seed))
-        let report = HistoryChecker.check(history)
+        let report = HistoryChecker.runChecks(on: history)
         for result in report.results where result.verdict != .valid {
             Issue.record("seed \(seed): \(result.check.rawValue): \(result.verdict)")
         }
-        #expect(report[.transactions]?.judged ?? 0 > 0)
+        #expect(report[.transactions]?.checkedCount ?? 0 > 0)
     }
 
     @Test("nothing is found wrong where no replica tells what it applied, and little unknown")
@@ -28,7 +28,7 @@ import Testing
             settings.hasLines = false
             settings.hasDoubts = seed % 2 == 0
             let history = TransactionWorld.history(seed: seed, settings)
-            for result in HistoryChecker.check(history).results where result.verdict != .valid {
+            for result in HistoryChecker.runChecks(on: history).results where result.verdict != .valid {
                 guard result.check == .transactions, settings.hasDoubts,
                     case .unknown = result.verdict
                 else {
@@ -65,7 +65,7 @@ import Testing
         Mutation(testDescription: "a transaction that was seen is cancelled") { history in
             let seen = history.valuesRead()
             var chosen: UInt64?
-            let error = history.names.text("TransactionCanceledException")
+            let error = history.names.internString("TransactionCanceledException")
             var open: [UInt64: Invocation] = [:]
             // All its parts.
             let first = history.edit { _, _, invocation in
@@ -110,7 +110,7 @@ import Testing
             var history = TransactionWorld.history(seed: seed, settings)
             guard mutation.corrupt(&history) else { continue }
             fits += 1
-            let verdict = HistoryChecker.check(history, CheckPlan(checks: [.transactions])).verdict
+            let verdict = HistoryChecker.runChecks(on: history, plan: CheckPlan(checks: [.transactions])).verdict
             #expect(verdict.isInvalid, "seed \(seed): \(mutation.testDescription): \(verdict)")
         }
         #expect(fits >= 20, "\(mutation.testDescription) fits \(fits) of 60 histories")
@@ -127,10 +127,10 @@ import Testing
             settings.keys = 1_000
             settings.clients = 32
             let history = TransactionWorld.history(seed: 1, settings)
-            let report = HistoryChecker.check(history, CheckPlan(checks: [.transactions]))
+            let report = HistoryChecker.runChecks(on: history, plan: CheckPlan(checks: [.transactions]))
             let result = try #require(report[.transactions])
             #expect(result.verdict == .valid)
-            steps.append(Double(result.metric("steps") ?? 0))
+            steps.append(Double(result.metric(named: "steps") ?? 0))
         }
         // Twice that where an order has to be looked for: what is quadratic takes a hundred times.
         #expect(steps[1] < steps[0] * 20, "\(steps)")

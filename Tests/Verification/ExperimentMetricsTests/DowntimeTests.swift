@@ -6,9 +6,9 @@ import Testing
 @Suite("RTO from successes") struct DowntimeTests {
     private struct Program {
         var requests: [ClientAttempt] = []
-        var observation = Observation()
+        var observation = RunObservation()
 
-        init(ending: Observation.Ending = .complete) {
+        init(ending: RunObservation.EndReason = .complete) {
             (self.observation.ending, self.observation.until) = (ending, Record.ms(20_000))
         }
 
@@ -45,7 +45,7 @@ import Testing
         func measures(isOpenLoop: Bool = false) -> RunMeasurements {
             let span = (Record.ms(3_000), Record.ms(13_000))
             return RunMeasurements(
-                RunLog(host: .gateway),
+                ExperimentRunLog(host: .gateway),
                 Record().history.names,
                 attempts: self.requests,
                 isOpenLoop: isOpenLoop,
@@ -54,15 +54,15 @@ import Testing
             )
         }
 
-        var rto: MetricReading { self.measures().reading(of: MetricSelector(.rto)) }
+        var rto: MetricReading { self.measures().measureMetric(MetricSelector(.rto)) }
 
         func verdict(limit: UInt64) -> String {
-            Expectation("", MetricSelector(.rto), .below, Record.ms(limit)).result(of: self.rto).word
+            Expectation("", MetricSelector(.rto), .below, Record.ms(limit)).evaluate(self.rto).word
         }
     }
 
     /// A writer that is steady until the fault, and whose next request times out.
-    private func interrupted(ending: Observation.Ending = .complete) -> Program {
+    private func interrupted(ending: RunObservation.EndReason = .complete) -> Program {
         var program = Program(ending: ending)
         program.send(.putItem, 0..<3_000)
         program.timeOut()
@@ -74,7 +74,7 @@ import Testing
         var program = self.interrupted()
         program.send(.putItem, back..<20_000, in: 1)
         #expect(program.rto == .known(Record.ms(back + 2 - 3_000)))
-        #expect(program.measures().reading(of: MetricSelector(.errorWindow)) == .known(Record.ms(1_100)))
+        #expect(program.measures().measureMetric(MetricSelector(.errorWindow)) == .known(Record.ms(1_100)))
     }
 
     @Test("a trickle of successes does not end an outage")
@@ -169,7 +169,7 @@ import Testing
         #expect(program.verdict(limit: 5_000) == "undecided")
         #expect(program.verdict(limit: 11_000) == "held")
         #expect(
-            program.measures(isOpenLoop: true).reading(of: MetricSelector(.rto)).value ?? 0 > 9_900_000_000
+            program.measures(isOpenLoop: true).measureMetric(MetricSelector(.rto)).value ?? 0 > 9_900_000_000
         )
     }
 
@@ -221,7 +221,7 @@ import Testing
         program.send(.putItem, 0..<3_000, every: 30)
         program.send(.putItem, 3_000..<13_000, every: 30, .failed)
         program.send(.putItem, 13_000..<20_000, every: 30)
-        let rto = program.measures(isOpenLoop: isOpenLoop).reading(of: MetricSelector(.rto))
+        let rto = program.measures(isOpenLoop: isOpenLoop).measureMetric(MetricSelector(.rto))
         #expect(rto.caveat == nil && (9_900...10_100).contains((rto.value ?? 0) / 1_000_000))
     }
 
@@ -262,7 +262,7 @@ import Testing
         program.observation.probe = (0..<400 as Range<UInt64>).map { number in
             let start = Record.ms(number * 50)
             let end = (60..<240).contains(number) ? Record.ms(12_000) : start
-            return ProbeCall(Span(start, end), .succeeded)
+            return ProbeCall(HistoryInterval(start, end), .succeeded)
         }
         #expect(program.rto == .known(Record.ms(9_000)))
     }
@@ -273,7 +273,7 @@ import Testing
         program.send(.putItem, 0..<20_000)
         program.observation.probe = (0..<400 as Range<UInt64>).map { number in
             let (start, fails) = (Record.ms(number * 50), number / 200 == 1 && number % 3 == 0)
-            return ProbeCall(Span(start, start), fails ? .failed : .succeeded)
+            return ProbeCall(HistoryInterval(start, start), fails ? .failed : .succeeded)
         }
         #expect(program.verdict(limit: 5_000) == "undecided")
     }
@@ -300,7 +300,7 @@ import Testing
             let error = (3_000..<13_000).contains(time) ? "InternalServerError" : nil
             record.ask(key: "k\(time / 1_000 % keys)", at: time, error: error)
         }
-        let rto = try #require(try record.measures().reading(of: MetricSelector(.rto)).value)
+        let rto = try #require(try record.measures().measureMetric(MetricSelector(.rto)).value)
         #expect(isIgnored ? rto == 0 : rto >= Record.ms(10_000))
     }
 
@@ -311,13 +311,13 @@ import Testing
         program.observation.probe = (0..<400 as Range<UInt64>).map { number in
             let start = Record.ms(number * 50)
             let fails = (60..<240).contains(number) && !(isHalf && number % 2 == 1)
-            return ProbeCall(Span(start, start + Record.ms(7)), fails ? .failed : .succeeded)
+            return ProbeCall(HistoryInterval(start, start + Record.ms(7)), fails ? .failed : .succeeded)
         }
         let measures = program.measures()
         #expect(program.rto == .known(Record.ms(isHalf ? 8_950 : 9_007)))
-        #expect(measures.reading(of: MetricSelector(.latency)) == .known(Record.ms(7)))
-        #expect(measures.reading(of: MetricSelector(.latency, kind: .putItem)) == .known(Record.ms(2)))
+        #expect(measures.measureMetric(MetricSelector(.latency)) == .known(Record.ms(7)))
+        #expect(measures.measureMetric(MetricSelector(.latency, kind: .putItem)) == .known(Record.ms(2)))
         let availability: UInt64 = (241 - (isHalf ? 90 : 180)) * 1_000_000 / 241
-        #expect(measures.reading(of: MetricSelector(.availability)) == .known(availability))
+        #expect(measures.measureMetric(MetricSelector(.availability)) == .known(availability))
     }
 }

@@ -22,7 +22,7 @@ import Testing
         }
         let history = History(header: HistoryHeader(host: .gateway, regions: ["a", "b"]))
         let measures = RunMeasurements(
-            RunLog(host: .gateway),
+            ExperimentRunLog(host: .gateway),
             history.names,
             attempts: attempts,
             outages: [
@@ -30,7 +30,7 @@ import Testing
             ],
             routes: routes?.map { RouteChange($0, at: $1 * Self.ms) }
         )
-        return ([.failover] + ExperimentMetric.failoverParts).map { measures.reading(of: MetricSelector($0)) }
+        return ([.failover] + ExperimentMetric.failoverParts).map { measures.measureMetric(MetricSelector($0)) }
     }
 
     private func known(_ values: UInt64...) -> [MetricReading] { values.map { .known($0 * Self.ms) } }

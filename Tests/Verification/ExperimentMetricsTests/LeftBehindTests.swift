@@ -9,13 +9,13 @@ import Testing
         for (place, line) in writes.enumerated() {
             let words = line.split(separator: " ").map(String.init)
             let (id, time) = (UInt64(place + 1), UInt64(place + 1) * 10)
-            let key = history.names.key("k", table: words[0])
-            let write = history.names.write(words[2])
+            let key = history.names.internKey("k", table: words[0])
+            let write = history.names.internWrite(words[2])
             let kind = try #require(OperationKind(rawValue: words[1]))
             let timestamp = HistoryTimestamp(time, 0)
-            let found: ObservedValue = words.count > 3 ? .write(history.names.write(words[3])) : .unknown
-            let applied = ApplyEvent(
-                node: history.names.node("n"),
+            let found: ObservedValue = words.count > 3 ? .write(history.names.internWrite(words[3])) : .unknown
+            let applied = ReplicaApplyEvent(
+                node: history.names.internNode("n"),
                 region: 0,
                 partition: words[0] == "old" ? 1 : 2,
                 sequence: id,
@@ -41,11 +41,11 @@ import Testing
             history.append(.apply(applied))
             history.append(.ok(Completion(id: id, previous: found, timestamp: timestamp, time: time + 2)))
         }
-        var log = RunLog(host: .gateway)
-        for event in history.events { try log.add(event, history.names) }
+        var log = ExperimentRunLog(host: .gateway)
+        for event in history.events { try log.addEvent(event, names: history.names) }
         var findings = TableStepResults()
-        findings.tableSwitch = TableStepResults.TableSwitch(to: "new", from: ["old"], held: held)
-        return RunMeasurements(log, history.names, findings: findings)
+        findings.tableSwitch = TableStepResults.TableCutover(to: "new", from: ["old"], held: held)
+        return RunMeasurements(log, history.names, tableStepResults: findings)
     }
 
     private static let cases: [(writes: [String], held: String?, lost: [String])] = [
@@ -68,8 +68,8 @@ import Testing
     func lost(number: Int) throws {
         let (writes, held, lost) = Self.cases[number]
         let measures = try self.measures(writes, held: held.map { [$0] } ?? [])
-        #expect(measures.affectedWrites().map(\.write) == lost, "\(writes)")
-        #expect(measures.reading(of: MetricSelector(.lost)) == .known(UInt64(lost.count)))
+        #expect(measures.lostAndLateWrites().map(\.write) == lost, "\(writes)")
+        #expect(measures.measureMetric(MetricSelector(.lost)) == .known(UInt64(lost.count)))
     }
 
     @Test("are not known without names, or before the table has been read") func unknown() throws {
@@ -78,7 +78,7 @@ import Testing
             try self.measures(["old put operation-1"], held: []),
             try self.measures(["old put a"], held: nil),
         ] {
-            #expect(none.result(of: measures.reading(of: none.subject)).word == "undecided")
+            #expect(none.evaluate(measures.measureMetric(none.subject)).word == "undecided")
         }
     }
 }

@@ -28,9 +28,9 @@ private struct Partition {
         )
         if case .invoke(var invocation) = self.record.history.events[place] {
             let api = update == nil ? "PutItem" : "UpdateItem"
-            var request = WriteRequest(api: self.record.history.names.text(api))
-            request.update = update.map { self.record.history.names.text($0) }
-            request.condition = condition.map { self.record.history.names.text($0) }
+            var request = WriteRequest(api: self.record.history.names.internString(api))
+            request.update = update.map { self.record.history.names.internString($0) }
+            request.condition = condition.map { self.record.history.names.internString($0) }
             (request.effect, request.digest) = (effect, digest)
             invocation.request = request
             self.record.history.events[place] = .invoke(invocation)
@@ -77,7 +77,7 @@ private struct Partition {
         (["größe", "grün"], "*"),
     ])
     func keysHaveAPattern(keys: [String], pattern: String) {
-        #expect(KeyPatternInference.pattern(of: keys) == pattern)
+        #expect(KeyPatternInference.inferPattern(of: keys) == pattern)
     }
 
     @Test func lossesAreGroupedWithTheMostSeriousFirst() throws {
@@ -170,14 +170,14 @@ private struct Partition {
         partition.write("b|a", in: 1)
         partition.heal()
         let history = partition.record.history
-        var log = RunLog(host: .gateway)
-        for event in history.events { try log.add(event, history.names) }
+        var log = ExperimentRunLog(host: .gateway)
+        for event in history.events { try log.addEvent(event, names: history.names) }
         let entries = [("c2", loser), ("c1", HistoryTimestamp(1, 0))].map { conflict in
-            var entry = Loss(table: "t", key: "a|b", .write)
+            var entry = ExplainedWriteLoss(table: "t", key: "a|b", .write)
             entry.conflict = conflict
             return entry
         }
-        let (recorded, unmatched) = log.explain(entries, history.names)
+        let (recorded, unmatched) = log.explainConflicts(entries, names: history.names)
         #expect(recorded.map(\.reason.kind) == [.increment, .increment])
         #expect(recorded.map { $0.conflict?.id } == ["c2", "c2"])
         #expect(unmatched.map { $0.conflict?.id } == ["c1"])

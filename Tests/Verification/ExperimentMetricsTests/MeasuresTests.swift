@@ -14,11 +14,11 @@ import Testing
         record.ask(at: 1_100, after: 8_000)
         for start in stride(from: 9_200, to: 10_000, by: 100) { record.ask(at: UInt64(start)) }
         let measures = try record.measures()
-        let down = try #require(measures.reading(of: MetricSelector(.unavailable)).value)
+        let down = try #require(measures.measureMetric(MetricSelector(.unavailable)).value)
         #expect((self.seconds(7.9)...self.seconds(8.2)).contains(down))
-        #expect(measures.reading(of: MetricSelector(.detection)) == .known(self.seconds(1.1)))
+        #expect(measures.measureMetric(MetricSelector(.detection)) == .known(self.seconds(1.1)))
         // Only the region that was asked can be judged.
-        let other = measures.reading(of: MetricSelector(.unavailable, region: "eu-west-1"))
+        let other = measures.measureMetric(MetricSelector(.unavailable, region: "eu-west-1"))
         #expect(other.value == nil)
     }
 
@@ -31,19 +31,19 @@ import Testing
             record.ask(at: start, error: "InternalServerError")
         }
         let overall = MetricSelector(.unavailable, isOverall: true)
-        #expect(try record.measures().reading(of: overall).value == self.seconds(5.002))
-        #expect(try record.measures().reading(of: overall) != .known(self.seconds(5.002)))
+        #expect(try record.measures().measureMetric(overall).value == self.seconds(5.002))
+        #expect(try record.measures().measureMetric(overall) != .known(self.seconds(5.002)))
         for start in stride(from: 1_010, to: 8_000, by: 100) {
             record.ask(in: 1, at: UInt64(start))
         }
         let measures = try record.measures()
-        #expect(measures.reading(of: MetricSelector(.unavailable)).value == self.seconds(5.1))
-        #expect(measures.reading(of: overall) == .known(self.seconds(0.2)))
+        #expect(measures.measureMetric(MetricSelector(.unavailable)).value == self.seconds(5.1))
+        #expect(measures.measureMetric(overall) == .known(self.seconds(0.2)))
         let limit = Expectation("", overall, .below, self.seconds(0.15))
         #expect(measures.firstBreach(of: limit) == self.seconds(6.05))
         // Who hangs is not served by what others get.
         record.ask(at: 2_000, after: nil)
-        #expect(try record.measures().reading(of: overall).value ?? 0 > self.seconds(5.9))
+        #expect(try record.measures().measureMetric(overall).value ?? 0 > self.seconds(5.9))
     }
 
     @Test("a fault that met nobody hides no harm that another one did") func harm() throws {
@@ -53,7 +53,7 @@ import Testing
         record.ask(at: 600)
         record.fault("kill us-east-1-a", from: 1_000, until: 2_000)
         #expect(
-            try record.measures().reading(of: MetricSelector(.unavailable))
+            try record.measures().measureMetric(MetricSelector(.unavailable))
                 == .atLeast(self.seconds(0.1), "no request was made during kill us-east-1-a")
         )
     }
@@ -67,7 +67,7 @@ import Testing
             record.ask(at: start, error: "InternalServerError")
         }
         record.ask(at: 9_100)
-        let down = try #require(try record.measures().reading(of: MetricSelector(.unavailable)).value)
+        let down = try #require(try record.measures().measureMetric(MetricSelector(.unavailable)).value)
         #expect((self.seconds(7)...self.seconds(7.2)).contains(down))
     }
 
@@ -78,7 +78,7 @@ import Testing
         record.ask("a", at: 10, error: "ConditionalCheckFailedException")
         record.ask("b", at: 20, error: "ServiceUnavailableException")
         let measures = try record.measures()
-        #expect(measures.reading(of: MetricSelector(.availability)) == .known(500_000))
+        #expect(measures.measureMetric(MetricSelector(.availability)) == .known(500_000))
     }
 
     @Test(
@@ -88,7 +88,7 @@ import Testing
     func ownAffairs(error: String) throws {
         var record = Record()
         record.ask(at: 10, error: error)
-        #expect(try record.measures().reading(of: MetricSelector(.availability)) == .known(1_000_000))
+        #expect(try record.measures().measureMetric(MetricSelector(.availability)) == .known(1_000_000))
     }
 
     @Test("a table that is not there is an outage where another region has it, and only there")
@@ -110,7 +110,7 @@ import Testing
     func impatience() throws {
         var record = Record()
         record.ask(at: 0, after: 1_000, error: "Timeout")
-        let latency = try record.measures().reading(of: MetricSelector(.latency))
+        let latency = try record.measures().measureMetric(MetricSelector(.latency))
         #expect(latency == .atLeast(Record.ms(1_000), "requests got no response"))
     }
 
@@ -121,7 +121,7 @@ import Testing
             record.ask(at: start, after: 0, error: start < 1_000 ? nil : "InternalServerError")
         }
         record.fault("endpoint us-east-1 errors", from: 1_000, until: 1_100)
-        #expect(try record.measures().reading(of: MetricSelector(.detection)) == .known(Record.ms(10)))
+        #expect(try record.measures().measureMetric(MetricSelector(.detection)) == .known(Record.ms(10)))
     }
 
     @Test("what was not measured is not zero")
@@ -130,8 +130,8 @@ import Testing
         record.write("a", in: 1, at: 0, after: 50)
         record.write("b", in: 0, at: 1_000, after: 50)
         let measures = try record.measures(since: 500)
-        #expect(measures.reading(of: MetricSelector(.lag, region: "eu-west-1")).value == nil)
-        #expect(measures.reading(of: MetricSelector(.converged)).value == nil)
+        #expect(measures.measureMetric(MetricSelector(.lag, region: "eu-west-1")).value == nil)
+        #expect(measures.measureMetric(MetricSelector(.converged)).value == nil)
     }
 
     @Test("what a fault holds up counts, although it began before what is measured")
@@ -142,9 +142,9 @@ import Testing
         record.ask(at: 6_000)
         record.write("b", in: 0, at: 9_500, after: 50)
         let measures = try record.measures(since: 5_000)
-        #expect(measures.reading(of: MetricSelector(.late, unit: .count)) == .known(1))
-        #expect(measures.reading(of: MetricSelector(.converged)) == .known(Record.ms(1_000)))
-        #expect(measures.reading(of: MetricSelector(.lag)) == .known(Record.ms(8_948)))
+        #expect(measures.measureMetric(MetricSelector(.late, unit: .count)) == .known(1))
+        #expect(measures.measureMetric(MetricSelector(.converged)) == .known(Record.ms(1_000)))
+        #expect(measures.measureMetric(MetricSelector(.lag)) == .known(Record.ms(8_948)))
     }
 
     @Test("what a fault still holds up is not called none, although it was written before")
@@ -153,21 +153,21 @@ import Testing
         record.write("a", in: 0, at: 50, after: nil)
         record.fault("partition us-east-1 ⇄ eu-west-1", from: 100, until: nil)
         record.write("b", in: 1, at: 6_000, after: nil)
-        let late = try record.measures(since: 5_000).reading(of: MetricSelector(.late, unit: .count))
+        let late = try record.measures(since: 5_000).measureMetric(MetricSelector(.late, unit: .count))
         #expect(late.value == 0 && late != .known(0))
     }
 
     @Test("a table of the same name that another region makes for itself waits for nothing")
     func namesakeTables() throws {
         var record = Record()
-        let table = record.history.names.table("t")
+        let table = record.history.names.internTable("t")
         for region in [0, 1] as [RegionRank] {
             record.history.append(.table(TableCreationEvent(table, in: region, time: UInt64(region))))
         }
         record.write("a", in: 0, at: 10, after: nil)
         let measures = try record.measures()
-        #expect(measures.reading(of: MetricSelector(.lost)) == .known(0))
-        #expect(measures.reading(of: MetricSelector(.lag)).value == nil)
+        #expect(measures.measureMetric(MetricSelector(.lost)) == .known(0))
+        #expect(measures.measureMetric(MetricSelector(.lag)).value == nil)
     }
 
     @Test("a version that lost, and that no recorded request made, may be a lost write")
@@ -177,7 +177,7 @@ import Testing
         let winner = record.ask("z", in: 1, at: 20)
         record.apply("z", winner, in: 1, at: 21)
         record.apply("z", winner, in: 0, at: 60)
-        let lost = try record.measures().reading(of: MetricSelector(.lost))
+        let lost = try record.measures().measureMetric(MetricSelector(.lost))
         #expect(lost.value == 0 && lost != .known(0))
     }
 
@@ -191,11 +191,11 @@ import Testing
         record.ask(at: 1_500, error: "ServiceUnavailableException")
         record.write("d", in: 1, at: 2_000, after: 7_500)
         let measures = try record.measures()
-        #expect(measures.reading(of: MetricSelector(.late, unit: .count)) == .known(2))
-        #expect(measures.reading(of: MetricSelector(.late)) == .known(Record.ms(98)))
-        #expect(measures.reading(of: MetricSelector(.converged)) == .known(Record.ms(982)))
-        #expect(measures.reading(of: MetricSelector(.lost)) == .known(0))
-        #expect(measures.affectedWrites().map(\.write) == ["b", "c"])
+        #expect(measures.measureMetric(MetricSelector(.late, unit: .count)) == .known(2))
+        #expect(measures.measureMetric(MetricSelector(.late)) == .known(Record.ms(98)))
+        #expect(measures.measureMetric(MetricSelector(.converged)) == .known(Record.ms(982)))
+        #expect(measures.measureMetric(MetricSelector(.lost)) == .known(0))
+        #expect(measures.lostAndLateWrites().map(\.write) == ["b", "c"])
     }
 
     @Test("what has not arrived when the record ends is no small lag")
@@ -206,7 +206,7 @@ import Testing
         record.write("b", in: 0, at: 150, after: nil)
         record.ask(at: 5_150)
         let measures = try record.measures()
-        let lag = measures.reading(of: MetricSelector(.lag))
+        let lag = measures.measureMetric(MetricSelector(.lag))
         #expect(
             lag
                 == .atLeast(
@@ -215,11 +215,11 @@ import Testing
                 )
         )
         let expected = Expectation("", MetricSelector(.lag), .below, self.seconds(10))
-        guard case .inconclusive = expected.result(of: lag) else {
+        guard case .inconclusive = expected.evaluate(lag) else {
             Issue.record("a lag that is not over holds nothing")
             return
         }
-        #expect(Expectation("", MetricSelector(.lag), .below, self.seconds(1)).result(of: lag) == .failed)
+        #expect(Expectation("", MetricSelector(.lag), .below, self.seconds(1)).evaluate(lag) == .failed)
     }
 
     @Test("ten increments that lose to one write are ten lost writes")
@@ -238,9 +238,9 @@ import Testing
         record.apply("a9", timestamps[9], in: 1, at: 600, .older)
         record.apply("z", winner, in: 0, at: 610)
         let measures = try record.measures()
-        #expect(measures.reading(of: MetricSelector(.lost)) == .known(10))
-        #expect(measures.reading(of: MetricSelector(.conflicts)) == .known(1))
-        let isAllByTheWinner = measures.affectedWrites().allSatisfy {
+        #expect(measures.measureMetric(MetricSelector(.lost)) == .known(10))
+        #expect(measures.measureMetric(MetricSelector(.conflicts)) == .known(1))
+        let isAllByTheWinner = measures.lostAndLateWrites().allSatisfy {
             $0.outcome == .overwritten(by: "z", of: "eu-west-1")
         }
         #expect(isAllByTheWinner)
@@ -257,7 +257,7 @@ import Testing
         let measures = try record.measures()
         #expect(measures.inconclusiveReason == "no request was made during kill us-east-1-a")
         for metric in ExperimentMetric.allCases {
-            #expect(measures.reading(of: MetricSelector(metric)).value == nil)
+            #expect(measures.measureMetric(MetricSelector(metric)).value == nil)
         }
     }
 
@@ -269,15 +269,15 @@ import Testing
         record.ask("a", at: 0)
         record.ask("b", at: 10, after: 20)
         record.ask("c", at: 12, error: "ReplicatedWriteConflictException")
-        #expect(try record.measures().reading(of: MetricSelector(.anomalies)).value == nil)
+        #expect(try record.measures().measureMetric(MetricSelector(.anomalies)).value == nil)
         record.read("a", in: 1, at: 20)
         record.read("b", in: 1, at: 40)
-        #expect(try record.measures().reading(of: MetricSelector(.anomalies)) == .known(0))
-        #expect(try record.measures().reading(of: MetricSelector(.staleStrongReads)) == .known(0))
+        #expect(try record.measures().measureMetric(MetricSelector(.anomalies)) == .known(0))
+        #expect(try record.measures().measureMetric(MetricSelector(.staleStrongReads)) == .known(0))
         record.read("a", in: 1, at: 50)
         let measures = try record.measures()
-        #expect(measures.reading(of: MetricSelector(.anomalies)) == .known(1))
-        #expect(measures.reading(of: MetricSelector(.rejectedWrites)) == .known(1))
+        #expect(measures.measureMetric(MetricSelector(.anomalies)) == .known(1))
+        #expect(measures.measureMetric(MetricSelector(.rejectedWrites)) == .known(1))
         #expect(measures.staleStrongReads().map(\.gap) == [Record.ms(20)])
     }
 
@@ -287,13 +287,13 @@ import Testing
         var record = Record()
         record.ask("a", at: 0)
         let subject = MetricSelector(.deliveredTwice)
-        #expect(try record.measures().reading(of: subject).value == nil)
+        #expect(try record.measures().measureMetric(subject).value == nil)
         for (time, region) in [(1, 0), (2, 1), (3, 0)] as [(UInt64, RegionRank)] {
             record.deliver(HistoryTimestamp(time == 3 ? 9 : 5, 0), in: region, at: time)
         }
-        #expect(try record.measures().reading(of: subject) == .known(1))
+        #expect(try record.measures().measureMetric(subject) == .known(1))
         let later = try record.measures(undelivered: "not over")
-        #expect(later.reading(of: subject) == .atLeast(1, "not over"))
+        #expect(later.measureMetric(subject) == .atLeast(1, "not over"))
     }
 
     @Test("an own newer write is no arrival of another region's")
@@ -306,7 +306,7 @@ import Testing
         record.apply("b", late, in: 1, at: 101)
         record.apply("a", early, in: 1, at: 6_040, .older)
         record.apply("b", late, in: 0, at: 6_050)
-        let lag = try record.measures().reading(of: MetricSelector(.lag, percentile: 1_000))
+        let lag = try record.measures().measureMetric(MetricSelector(.lag, percentile: 1_000))
         #expect(lag == .known(Record.ms(6_028)))
     }
 
@@ -322,7 +322,7 @@ import Testing
         record.apply("z", winner, in: 1, at: 201)
         record.apply("same", HistoryTimestamp(30, 0), in: 1, at: 600, .older)
         record.apply("z", winner, in: 0, at: 610)
-        #expect(try record.measures().reading(of: MetricSelector(.lost)) == .known(3))
+        #expect(try record.measures().measureMetric(MetricSelector(.lost)) == .known(3))
     }
 
     @Test("of puts only the last is lost: it had replaced the others")
@@ -337,8 +337,8 @@ import Testing
         record.apply("p30", HistoryTimestamp(30, 0), in: 1, at: 600, .older)
         record.apply("z", winner, in: 0, at: 610)
         let measures = try record.measures()
-        #expect(measures.reading(of: MetricSelector(.lost)) == .known(1))
-        #expect(measures.affectedWrites().map(\.write) == ["p30"])
+        #expect(measures.measureMetric(MetricSelector(.lost)) == .known(1))
+        #expect(measures.lostAndLateWrites().map(\.write) == ["p30"])
     }
 
     @Test("a put takes what was built up before it: only it is lost")
@@ -353,7 +353,7 @@ import Testing
         record.apply("z", winner, in: 1, at: 201)
         record.apply("u40", HistoryTimestamp(40, 0), in: 1, at: 600, .older)
         record.apply("z", winner, in: 0, at: 610)
-        #expect(try record.measures().affectedWrites().map(\.write) == ["u40"])
+        #expect(try record.measures().lostAndLateWrites().map(\.write) == ["u40"])
     }
 
     @Test("who has gone elsewhere before learns nothing of an outage")
@@ -369,7 +369,7 @@ import Testing
         var record = Record()
         record.ask(at: 0)
         record.fault("request throttle on music", from: 1_000, until: 5_000)
-        let hit = record.history.names.text("f1 throttle us-east-1 PutItem music: not executed")
+        let hit = record.history.names.internString("f1 throttle us-east-1 PutItem music: not executed")
         record.history.append(.fault(HistoryNote(hit, time: Record.ms(2_000))))
         let measures = try record.measures()
         #expect(measures.outages.map(\.name) == ["f1"])
@@ -385,7 +385,7 @@ import Testing
         }
         record.fault("kill us-east-1-a", from: 990, until: 1_950)
         record.fault("kill us-east-1-b", from: 7_990, until: 8_950)
-        #expect(try record.measures().reading(of: MetricSelector(.availability)) == .known(600_000))
+        #expect(try record.measures().measureMetric(MetricSelector(.availability)) == .known(600_000))
     }
 
     @Test("who leaves during an outage does not end it")
@@ -395,7 +395,7 @@ import Testing
         record.fault("region-down us-east-1 cut", from: 900, until: 12_000)
         for start in [1_000, 2_000, 3_000] as [UInt64] { record.ask(at: start, error: "x") }
         record.write("late", in: 1, at: 500, after: 12_000)
-        let down = try record.measures().reading(of: MetricSelector(.unavailable))
+        let down = try record.measures().measureMetric(MetricSelector(.unavailable))
         guard case .atLeast = down else {
             Issue.record("\(down): nobody was served afterwards")
             return
@@ -413,7 +413,7 @@ import Testing
         record.history.append(.ok(Completion(id: id, time: Record.ms(902))))
         record.history.append(.abandoned(AbandonedOperation(id: id, time: Record.ms(8_900))))
         record.ask(at: 9_100)
-        let down = try #require(try record.measures().reading(of: MetricSelector(.unavailable)).value)
+        let down = try #require(try record.measures().measureMetric(MetricSelector(.unavailable)).value)
         #expect((self.seconds(7.9)...self.seconds(8.3)).contains(down))
     }
 }
@@ -434,22 +434,22 @@ import Testing
     @Test("a hit is stale once a newer write is acknowledged and in its region's table")
     func stale() throws {
         var record = self.written()
-        #expect(try record.measures().reading(of: MetricSelector(.staleReads)).value == nil)
+        #expect(try record.measures().measureMetric(MetricSelector(.staleReads)).value == nil)
         record.visit(.hit, "a", in: 0, at: 1_002)
         record.visit(.hit, "a", in: 1, at: 1_090)
         record.visit(.miss, "a", in: 1, at: 1_110)
         record.visit(.hit, "b", in: 1, at: 5_000)
-        #expect(try record.measures().reading(of: MetricSelector(.staleReads)) == .known(0))
-        #expect(try record.measures().reading(of: MetricSelector(.hits)) == .known(750_000))
+        #expect(try record.measures().measureMetric(MetricSelector(.staleReads)) == .known(0))
+        #expect(try record.measures().measureMetric(MetricSelector(.hits)) == .known(750_000))
         record.visit(.hit, "a", in: 1, at: 1_500)
-        #expect(try record.measures().reading(of: MetricSelector(.staleness)) == .known(Record.ms(400)))
+        #expect(try record.measures().measureMetric(MetricSelector(.staleness)) == .known(Record.ms(400)))
         record.visit(.hit, nil, in: 1, at: 1_500)
-        #expect(try record.measures().reading(of: MetricSelector(.staleness)) == .known(Record.ms(1_400)))
-        #expect(try record.measures().reading(of: MetricSelector(.staleReads)) == .known(2))
+        #expect(try record.measures().measureMetric(MetricSelector(.staleness)) == .known(Record.ms(1_400)))
+        #expect(try record.measures().measureMetric(MetricSelector(.staleReads)) == .known(2))
         let home = MetricSelector(.staleReads, region: "us-east-1")
-        #expect(try record.measures().reading(of: home) == .known(0))
+        #expect(try record.measures().measureMetric(home) == .known(0))
         record.visit(.hit, "nobody's", in: 1, at: 1_600)
-        #expect(try record.measures().reading(of: MetricSelector(.staleReads)) != .known(2))
+        #expect(try record.measures().measureMetric(MetricSelector(.staleReads)) != .known(2))
     }
 
     @Test("old items after a failover have not ended until they were read anew, or written")
@@ -457,17 +457,17 @@ import Testing
         let subject = MetricSelector(.staleAfterFailover)
         var record = self.written()
         record.visit(.hit, "a", in: 1, at: 3_500)
-        #expect(try record.measures().reading(of: subject).value == nil)
+        #expect(try record.measures().measureMetric(subject).value == nil)
         record.caches.failovers = [(Record.ms(2_000), 1)]
         let open = MetricReading.atLeast(
             Record.ms(1_500),
             "1 stale items were still being served at the end"
         )
-        #expect(try record.measures().reading(of: subject) == open)
+        #expect(try record.measures().measureMetric(subject) == open)
         record.visit(.miss, "b", in: 1, at: 4_000)
-        #expect(try record.measures().reading(of: subject) == .known(Record.ms(1_500)))
+        #expect(try record.measures().measureMetric(subject) == .known(Record.ms(1_500)))
         // What arrived after the failover is not its doing.
         record.caches.failovers = [(Record.ms(1_050), 1)]
-        #expect(try record.measures().reading(of: subject) == .known(0))
+        #expect(try record.measures().measureMetric(subject) == .known(0))
     }
 }

@@ -24,7 +24,7 @@ import Testing
     }
 
     private func value(_ metric: ExperimentMetric, _ measures: RunMeasurements) throws -> Double {
-        let value = Double(try #require(measures.reading(of: MetricSelector(metric)).value))
+        let value = Double(try #require(measures.measureMetric(MetricSelector(metric)).value))
         return value / (metric == .availability ? 1e6 : 1e9)
     }
 
@@ -56,7 +56,7 @@ import Testing
             next: { $0 + (isOpen ? 10 : $1.length + 8) }
         )
         for (percentile, length) in [(450, 2), (550, 500)] as [(Int, UInt64)] {
-            let reading = measures.reading(of: MetricSelector(.latency, percentile: percentile))
+            let reading = measures.measureMetric(MetricSelector(.latency, percentile: percentile))
             #expect(reading == .known(Record.ms(length)))
         }
         #expect(try self.value(.availability, measures) == 1)
@@ -81,7 +81,7 @@ import Testing
             record.ask(at: start + 100, error: "InternalServerError")
         }
         record.ask(at: 61_000)
-        #expect(try record.measures().reading(of: MetricSelector(.unavailable)) == .known(Record.ms(200)))
+        #expect(try record.measures().measureMetric(MetricSelector(.unavailable)) == .known(Record.ms(200)))
     }
 
     @Test("some errors are degraded time at any request rate", arguments: [2, 25] as [UInt64])
@@ -106,8 +106,8 @@ import Testing
             record.ask(isWrite ? "w\(time)" : nil, at: time, error: fails ? "Unavailable" : nil)
         }
         let measures = try record.measures()
-        #expect(measures.reading(of: MetricSelector(.errorWindow)) == .known(Record.ms(8_100)))
+        #expect(measures.measureMetric(MetricSelector(.errorWindow)) == .known(Record.ms(8_100)))
         let limit = Expectation("rto < 8s", MetricSelector(.rto), .below, Record.ms(8_000))
-        #expect(limit.result(of: measures.reading(of: limit.subject)) == .failed)
+        #expect(limit.evaluate(measures.measureMetric(limit.subject)) == .failed)
     }
 }

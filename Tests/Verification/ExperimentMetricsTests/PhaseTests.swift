@@ -31,7 +31,7 @@ import Testing
         self.lose("b", in: 1, at: 4_900, toWriteAt: 5_200, metAt: 5_600, in: &record)
         self.lose("c", in: 1, at: 4_950, toWriteAt: 5_300, metAt: 5_700, in: &record)
         record.write("last", in: 0, at: 8_000, after: 50)
-        let phases = try record.measures().phases()
+        let phases = try record.measures().splitIntoPhases()
         #expect(phases.map(\.name) == [.before, .outage, .failback, .after])
         #expect(phases.map(\.span.from) == [0, 1_000, 5_000, 5_700].map(Record.ms))
         #expect(phases.map(\.lost) == [0, 1, 2, 0].map { .known($0) })
@@ -56,7 +56,7 @@ import Testing
         }
         let (measures, hasReturned) = (try record.measures(), returnAt < 12_000)
         #expect(measures.failbackTime == (hasReturned ? Record.ms(9_002) : nil))
-        #expect(measures.phases().contains { $0.name == .failback } == hasReturned)
+        #expect(measures.splitIntoPhases().contains { $0.name == .failback } == hasReturned)
     }
 
     @Test("a failover region's latency is known, although it served only during the fault")
@@ -74,8 +74,8 @@ import Testing
     @Test("a Scan is not a Query")
     func scan() throws {
         var record = Record()
-        let (table, order) = (record.history.names.table("t"), record.history.names.text("S"))
-        var request = PageRequest(id: 1, client: 1, region: 0, table: table, order: order, time: 0)
+        let (table, order) = (record.history.names.internTable("t"), record.history.names.internString("S"))
+        var request = PageRequest(id: 1, client: 1, region: 0, table: table, keyTypes: order, time: 0)
         record.history.append(.pageRequest(request))
         (request.id, request.time, request.prefix) = (2, 1, order)
         record.history.append(.pageRequest(request))

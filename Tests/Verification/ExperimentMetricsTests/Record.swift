@@ -8,7 +8,7 @@ struct Record {
     )
     private(set) var lastID: UInt64 = 0
     private var sequence: UInt64 = 0
-    var caches = CacheLog()
+    var caches = CacheAccessLog()
 
     static func ms(_ value: UInt64) -> UInt64 { value * 1_000_000 }
 
@@ -25,7 +25,7 @@ struct Record {
         isUpdate: Bool = false
     ) -> HistoryTimestamp {
         self.lastID += 1
-        let name = write.map { self.history.names.write($0) }
+        let name = write.map { self.history.names.internWrite($0) }
         self.history.append(
             .invoke(
                 Invocation(
@@ -33,7 +33,7 @@ struct Record {
                     client: UInt32(self.lastID),
                     region: region,
                     operation: write == nil ? .get : isUpdate ? .update : .put,
-                    key: self.history.names.key(key, table: "t"),
+                    key: self.history.names.internKey(key, table: "t"),
                     write: name,
                     time: Self.ms(start)
                 )
@@ -43,7 +43,7 @@ struct Record {
         guard let span else { return timestamp }
         let end = Self.ms(start + span)
         if let error {
-            let text = self.history.names.text(error)
+            let text = self.history.names.internString(error)
             self.history.append(.fail(FailedOperation(id: self.lastID, error: text, time: end)))
         } else {
             self.history.append(
@@ -70,13 +70,13 @@ struct Record {
         self.sequence += 1
         self.history.append(
             .apply(
-                ApplyEvent(
-                    node: self.history.names.node("n\(region)"),
+                ReplicaApplyEvent(
+                    node: self.history.names.internNode("n\(region)"),
                     region: region,
                     partition: UInt64(region),
                     sequence: self.sequence,
-                    key: self.history.names.key(key, table: "t"),
-                    write: .write(self.history.names.write(write)),
+                    key: self.history.names.internKey(key, table: "t"),
+                    write: .write(self.history.names.internWrite(write)),
                     timestamp: timestamp,
                     decision: decision,
                     time: Self.ms(time)
@@ -99,7 +99,7 @@ struct Record {
     }
 
     mutating func fault(_ text: String, from: UInt64, until: UInt64?) {
-        let name = self.history.names.text("f1: \(text)")
+        let name = self.history.names.internString("f1: \(text)")
         self.history.append(.fault(HistoryNote(name, time: Self.ms(from))))
         guard let until else { return }
         self.history.append(.heal(HistoryNote(name, time: Self.ms(until))))
@@ -113,11 +113,11 @@ struct Record {
             client: UInt32(self.lastID),
             region: region,
             operation: .get,
-            key: self.history.names.key("k", table: "t"),
+            key: self.history.names.internKey("k", table: "t"),
             time: Self.ms(start)
         )
         read.isConsistent = true
-        let seen = write.map { ObservedValue.write(self.history.names.write($0)) } ?? .nothing
+        let seen = write.map { ObservedValue.write(self.history.names.internWrite($0)) } ?? .nothing
         self.history.append(.invoke(read))
         self.history.append(.ok(Completion(id: self.lastID, write: seen, time: Self.ms(start + 2))))
     }
@@ -126,8 +126,8 @@ struct Record {
     mutating func deliver(_ timestamp: HistoryTimestamp, in region: RegionRank, at time: UInt64) {
         let delivery = TriggerDeliveryEvent(
             of: timestamp,
-            key: self.history.names.key("k", table: "t"),
-            node: self.history.names.node("n\(region)"),
+            key: self.history.names.internKey("k", table: "t"),
+            node: self.history.names.internNode("n\(region)"),
             region: region,
             time: Self.ms(time)
         )
@@ -136,18 +136,18 @@ struct Record {
 
     /// A request for the key to a cache, which takes 2 ms.
     mutating func visit(
-        _ kind: CacheLog.Access.Kind,
+        _ kind: CacheAccessLog.Access.Kind,
         _ write: String?,
         in region: RegionRank,
         at start: UInt64
     ) {
-        let span = Span(Self.ms(start), Self.ms(start + 2))
-        self.caches.accesses.append(CacheLog.Access(kind, span, in: region, item: "k", write: write))
+        let span = HistoryInterval(Self.ms(start), Self.ms(start + 2))
+        self.caches.accesses.append(CacheAccessLog.Access(kind, span, in: region, item: "k", write: write))
     }
 
     func measures(undelivered: String? = nil, since: UInt64 = 0) throws -> RunMeasurements {
-        var log = RunLog(host: .gateway)
-        for event in self.history.events { try log.add(event, self.history.names) }
+        var log = ExperimentRunLog(host: .gateway)
+        for event in self.history.events { try log.addEvent(event, names: self.history.names) }
         return RunMeasurements(
             log,
             self.history.names,

@@ -20,9 +20,9 @@ import Testing
         var record = self.traffic(failing: 1_000..<2_000, 5_000..<8_000)
         record.fault("region-down us-east-1 errors", from: 1_000, until: 8_000)
         let measures = try record.measures()
-        #expect(measures.reading(of: self.rto) == .known(Record.ms(3_100)))
-        #expect(measures.reading(of: MetricSelector(.errorWindow)) == .known(Record.ms(3_000)))
-        #expect(measures.reading(of: MetricSelector(.unavailable)) == .known(Record.ms(4_000)))
+        #expect(measures.measureMetric(self.rto) == .known(Record.ms(3_100)))
+        #expect(measures.measureMetric(MetricSelector(.errorWindow)) == .known(Record.ms(3_000)))
+        #expect(measures.measureMetric(MetricSelector(.unavailable)) == .known(Record.ms(4_000)))
         let limit = Expectation("rto < 2s", self.rto, .below, Record.ms(2_000))
         #expect(measures.firstBreach(of: limit) == Record.ms(6_902))
     }
@@ -30,9 +30,9 @@ import Testing
     @Test("rto needs a fault, and ignores interruptions before it")
     func beforeFault() throws {
         var record = self.traffic(failing: 0..<3_000, 6_000..<7_000)
-        #expect(try record.measures().reading(of: self.rto) == .unknown("no fault was injected"))
+        #expect(try record.measures().measureMetric(self.rto) == .unknown("no fault was injected"))
         record.fault("region-down us-east-1 errors", from: 6_000, until: 7_000)
-        #expect(try record.measures().reading(of: self.rto) == .known(Record.ms(1_002)))
+        #expect(try record.measures().measureMetric(self.rto) == .known(Record.ms(1_002)))
     }
 
     @Test("rto cannot pass until clients recover, which a failover achieves")
@@ -40,13 +40,13 @@ import Testing
         var record = self.traffic(failing: 8_000..<10_000)
         record.fault("region-down us-east-1 errors", from: 8_000, until: nil)
         let limit = Expectation("rto < 1m", self.rto, .below, Record.ms(60_000))
-        #expect(limit.result(of: try record.measures().reading(of: self.rto)).word == "undecided")
+        #expect(limit.evaluate(try record.measures().measureMetric(self.rto)).word == "undecided")
         record.ask(in: 1, at: 10_000)
         let measures = try record.measures()
-        #expect(measures.reading(of: self.rto) == .known(Record.ms(2_002)))
-        let failed = measures.reading(of: MetricSelector(.rto, region: "us-east-1"))
-        #expect(limit.result(of: failed).word == "undecided")
-        #expect(measures.reading(of: MetricSelector(.rto, region: "eu-west-1")) == .known(0))
+        #expect(measures.measureMetric(self.rto) == .known(Record.ms(2_002)))
+        let failed = measures.measureMetric(MetricSelector(.rto, region: "us-east-1"))
+        #expect(limit.evaluate(failed).word == "undecided")
+        #expect(measures.measureMetric(MetricSelector(.rto, region: "eu-west-1")) == .known(0))
     }
 
     @Test(
@@ -55,7 +55,7 @@ import Testing
     )
     func recoveryPoint(isStrong: Bool) throws {
         var record = Record()
-        let table = record.history.names.table("t")
+        let table = record.history.names.internTable("t")
         for (region, origin) in [(0, nil), (1, 0)] as [(RegionRank, RegionRank?)] {
             let birth = TableCreationEvent(table, in: region, from: origin, isStrong: isStrong, time: 0)
             record.history.append(.table(birth))
@@ -66,8 +66,8 @@ import Testing
         record.fault("region-down us-east-1 dead", from: 1_000, until: 5_000)
         record.ask(at: 1_500, error: "InternalServerError")
         let measures = try record.measures()
-        #expect(measures.reading(of: MetricSelector(.rpo)) == .known(isStrong ? 0 : Record.ms(700)))
-        #expect(measures.reading(of: MetricSelector(.rpo, unit: .count)) == .known(isStrong ? 0 : 2))
-        #expect(measures.reading(of: MetricSelector(.late)) == .known(Record.ms(700)))
+        #expect(measures.measureMetric(MetricSelector(.rpo)) == .known(isStrong ? 0 : Record.ms(700)))
+        #expect(measures.measureMetric(MetricSelector(.rpo, unit: .count)) == .known(isStrong ? 0 : 2))
+        #expect(measures.measureMetric(MetricSelector(.late)) == .known(Record.ms(700)))
     }
 }

@@ -22,9 +22,9 @@ import Testing
     )
     func vanished(fault: String) throws {
         let measures = try self.record(fault).measures()
-        #expect(measures.reading(of: MetricSelector(.lost)) == .known(2))
+        #expect(measures.measureMetric(MetricSelector(.lost)) == .known(2))
         #expect(
-            measures.affectedWrites().filter { $0.outcome == .vanished }.map(\.write) == ["first", "second"]
+            measures.lostAndLateWrites().filter { $0.outcome == .vanished }.map(\.write) == ["first", "second"]
         )
     }
 
@@ -33,7 +33,7 @@ import Testing
         arguments: ["restart us-east-1", "kill us-east-1-b wiped"]
     )
     func pending(fault: String) throws {
-        let lost = try self.record(fault).measures().reading(of: MetricSelector(.lost))
+        let lost = try self.record(fault).measures().measureMetric(MetricSelector(.lost))
         #expect(lost == .atLeast(0, "3 writes had not reached every region"))
     }
 

@@ -18,7 +18,7 @@ import Testing
         record.apply("z", winner, in: 0, at: 60)
         let measures = try record.measures()
         let expected: UInt64 = hasLeft ? 0 : 1
-        #expect(measures.reading(of: MetricSelector(.lost)) == .known(expected))
-        #expect(measures.reading(of: MetricSelector(.late, unit: .count)) == .known(expected))
+        #expect(measures.measureMetric(MetricSelector(.lost)) == .known(expected))
+        #expect(measures.measureMetric(MetricSelector(.late, unit: .count)) == .known(expected))
     }
 }

@@ -49,10 +49,10 @@ struct HistoryGenerator {
         HistoryTimestamp(self.number(), RegionRank(self.chance.below(3)))
     }
 
-    private mutating func write() -> WriteName { self.history.names.write(self.chance.bytes()) }
+    private mutating func write() -> InternedWriteID { self.history.names.internWrite(self.chance.bytes()) }
 
-    private mutating func key() -> KeyName {
-        self.history.names.key(self.chance.bytes(), table: self.chance.bytes())
+    private mutating func key() -> InternedKey {
+        self.history.names.internKey(self.chance.bytes(), table: self.chance.bytes())
     }
 
     private mutating func observed() -> ObservedValue {
@@ -78,17 +78,17 @@ struct HistoryGenerator {
                 )
             )
         case 2:
-            let error = self.history.names.text(FailedOperation.conditionFailed)
+            let error = self.history.names.internString(FailedOperation.conditionFailed)
             let seen = self.observed()
             return .fail(FailedOperation(id: self.number(), error: error, previous: seen, time: time))
         case 3:
-            let error = self.history.names.text("time\tout")
+            let error = self.history.names.internString("time\tout")
             return .info(IndeterminateOperation(id: self.number(), error: error, time: time))
         case 4: return .apply(self.application())
         case 5:
             return .final(
-                FinalState(
-                    node: self.history.names.node("a"),
+                FinalReplicaState(
+                    node: self.history.names.internNode("a"),
                     region: 2,
                     key: self.key(),
                     write: self.observed(),
@@ -98,10 +98,10 @@ struct HistoryGenerator {
             )
         case 6: return .delivery(self.delivery(at: time))
         case 8:
-            let table = self.history.names.table("t")
+            let table = self.history.names.internTable("t")
             let origin = self.chance.oneIn(2) ? RegionRank(2) : nil
             return .table(
-                TableCreationEvent(table, in: 1, from: origin, isLoaded: origin == nil, time: time)
+                TableCreationEvent(table, in: 1, from: origin, isPreloaded: origin == nil, time: time)
             )
         case 9: return .pageRequest(self.pageRequest())
         case 10:
@@ -110,16 +110,16 @@ struct HistoryGenerator {
                     id: self.number(),
                     key: self.key(),
                     write: self.observed(),
-                    indexKey: self.chance.oneIn(2) ? self.history.names.text("p|7") : nil
+                    indexKey: self.chance.oneIn(2) ? self.history.names.internString("p|7") : nil
                 )
             )
         case 11:
             guard self.chance.oneIn(3) else { return .settled(time) }
-            let last = self.chance.oneIn(2) ? self.history.names.text("p|7") : nil
-            return .page(PageEnd(id: self.number(), last: last, time: time))
+            let last = self.chance.oneIn(2) ? self.history.names.internString("p|7") : nil
+            return .page(PageCompletion(id: self.number(), last: last, time: time))
         default:
             let logEvent = HistoryNote(
-                self.history.names.text("cut"),
+                self.history.names.internString("cut"),
                 time: self.chance.oneIn(2) ? time : nil
             )
             switch self.chance.below(3) {
@@ -134,7 +134,7 @@ struct HistoryGenerator {
         TriggerDeliveryEvent(
             of: self.timestamp(),
             key: self.key(),
-            node: self.history.names.node("a"),
+            node: self.history.names.internNode("a"),
             region: 1,
             time: time
         )
@@ -164,20 +164,20 @@ struct HistoryGenerator {
             id: self.number(),
             client: UInt32(self.chance.below(4)),
             region: RegionRank(self.chance.below(3)),
-            table: self.history.names.table("t\(self.chance.below(2))"),
-            order: self.history.names.text("SN"),
+            table: self.history.names.internTable("t\(self.chance.below(2))"),
+            keyTypes: self.history.names.internString("SN"),
             time: self.number()
         )
         let text = { (generator: inout Self) in
-            generator.chance.oneIn(2) ? generator.history.names.text("a\"b") : nil
+            generator.chance.oneIn(2) ? generator.history.names.internString("a\"b") : nil
         }
         request.index = text(&self)
         request.prefix = text(&self)
         request.filter = text(&self)
         request.after = text(&self)
-        let relation = RowRange.Relation.allCases[self.chance.below(6)]
+        let relation = SortKeyRangeCondition.Comparison.allCases[self.chance.below(6)]
         if let from = text(&self) {
-            request.range = RowRange(relation, from, to: relation == .between ? from : nil)
+            request.range = SortKeyRangeCondition(relation, from, to: relation == .between ? from : nil)
         }
         request.isPartial = self.chance.oneIn(2)
         request.isBackward = self.chance.oneIn(2)
@@ -187,9 +187,9 @@ struct HistoryGenerator {
         return request
     }
 
-    private mutating func application() -> ApplyEvent {
-        ApplyEvent(
-            node: self.history.names.node("us-east-1-\(self.chance.below(3))"),
+    private mutating func application() -> ReplicaApplyEvent {
+        ReplicaApplyEvent(
+            node: self.history.names.internNode("us-east-1-\(self.chance.below(3))"),
             region: RegionRank(self.chance.below(3)),
             partition: self.number(),
             sequence: self.number(),
@@ -198,7 +198,7 @@ struct HistoryGenerator {
             isDelete: self.chance.oneIn(2),
             timestamp: self.timestamp(),
             decision: ApplyDecision.allCases[self.chance.below(3)],
-            against: self.chance.oneIn(2) ? self.timestamp() : nil,
+            comparedWith: self.chance.oneIn(2) ? self.timestamp() : nil,
             time: self.chance.oneIn(2) ? self.number() : nil
         )
     }

@@ -33,9 +33,9 @@ private func events(_ lines: String) throws -> [HistoryEvent] {
             """
         let history = try History(parsing: Array((header + lines).utf8))
         var names = history.names
-        let key = names.key("k1", table: "t")
+        let key = names.internKey("k1", table: "t")
         #expect(names.keyCount == 1 && names.writeCount == 2 && names.nodeCount == 1)
-        let write = names.write("w12")
+        let write = names.internWrite("w12")
         #expect(
             history.events == [
                 .invoke(
@@ -46,7 +46,7 @@ private func events(_ lines: String) throws -> [HistoryEvent] {
                         operation: .put,
                         key: key,
                         write: write,
-                        condition: .previous(names.write("w7")),
+                        condition: .previous(names.internWrite("w7")),
                         isConsistent: true,
                         time: 5
                     )
@@ -61,8 +61,8 @@ private func events(_ lines: String) throws -> [HistoryEvent] {
                     )
                 ),
                 .apply(
-                    ApplyEvent(
-                        node: names.node("a"),
+                    ReplicaApplyEvent(
+                        node: names.internNode("a"),
                         region: 1,
                         partition: 3,
                         sequence: 17,
@@ -70,7 +70,7 @@ private func events(_ lines: String) throws -> [HistoryEvent] {
                         write: .nothing,
                         timestamp: HistoryTimestamp(17, 0),
                         decision: .older,
-                        against: HistoryTimestamp(18, 1)
+                        comparedWith: HistoryTimestamp(18, 1)
                     )
                 ),
             ]

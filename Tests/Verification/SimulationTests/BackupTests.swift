@@ -3,7 +3,7 @@ import Simulation
 import Testing
 
 @Suite("Tables are archived and restored while everything breaks") struct BackupTests {
-    private func given(_ tables: ScenarioGenerator.Tables, _ requests: ScenarioGenerator.Requests) -> ScenarioGenerator.Overrides {
+    private func given(_ tables: ScenarioGenerator.TableFeatures, _ requests: ScenarioGenerator.RequestKinds) -> ScenarioGenerator.Overrides {
         var given = SeedRuns.given(8, tables: tables, requests: requests)
         given.archives = true
         return given
@@ -12,11 +12,11 @@ import Testing
     @Test(
         "no seed finds anything wrong",
         arguments: zip(
-            [.full, .plain] as [ScenarioGenerator.Tables],
-            [.wide, .transactions] as [ScenarioGenerator.Requests]
+            [.full, .plain] as [ScenarioGenerator.TableFeatures],
+            [.wide, .transactions] as [ScenarioGenerator.RequestKinds]
         )
     )
-    func seeds(tables: ScenarioGenerator.Tables, requests: ScenarioGenerator.Requests) {
+    func seeds(tables: ScenarioGenerator.TableFeatures, requests: ScenarioGenerator.RequestKinds) {
         let reports = (1...2).map { SeedRuns.expectNothingWrong($0, self.given(tables, requests)) }
         #expect(reports.contains { $0.restoreTimesChecked > 10 })
     }
@@ -41,7 +41,7 @@ import Testing
         var given = SeedRuns.given(3, tables: .plain, requests: .single)
         given.plan = ClusterPlan(name: "two", regions: ["one", "other"], nodesPerRegion: 3)
         given.faults = .none
-        var scenario = ScenarioGenerator.scenario(seed: 1, given)
+        var scenario = ScenarioGenerator.makeScenario(seed: 1, overrides: given)
         scenario.backups = BackupPlan(
             continuousIn: [0],
             restores: [0, .seconds(1)].map { .init(at: .seconds(2), region: 0, to: $0, into: 1) }

@@ -3,7 +3,7 @@ import Simulation
 import Testing
 
 @Suite("Clients ask through caches while everything breaks") struct CacheTests {
-    private func given(_ requests: ScenarioGenerator.Requests) -> ScenarioGenerator.Overrides {
+    private func given(_ requests: ScenarioGenerator.RequestKinds) -> ScenarioGenerator.Overrides {
         var given = SeedRuns.given(6, tables: .plain, requests: requests)
         given.caches = true
         given.rate = 100
@@ -12,9 +12,9 @@ import Testing
 
     @Test(
         "no seed finds anything wrong",
-        arguments: [.wide, .transactions] as [ScenarioGenerator.Requests]
+        arguments: [.wide, .transactions] as [ScenarioGenerator.RequestKinds]
     )
-    func seeds(requests: ScenarioGenerator.Requests) {
+    func seeds(requests: ScenarioGenerator.RequestKinds) {
         let reports = (1...2).map { SeedRuns.expectNothingWrong($0, self.given(requests)) }
         #expect(reports.contains { !$0.cacheHits.isEmpty && $0.cacheMisses > 0 })
     }
@@ -22,8 +22,8 @@ import Testing
     @Test("a seed has caches only when they are asked for, and they survive its file")
     func file() throws {
         for seed in 1...10 as ClosedRange<UInt64> {
-            #expect(ScenarioGenerator.scenario(seed: seed, SeedRuns.given(6)).caches == nil)
-            #expect(ScenarioGenerator.scenario(seed: seed, self.given(.single)).caches != nil)
+            #expect(ScenarioGenerator.makeScenario(seed: seed, overrides: SeedRuns.given(6)).caches == nil)
+            #expect(ScenarioGenerator.makeScenario(seed: seed, overrides: self.given(.single)).caches != nil)
             try SeedRuns.expectSurvivesFile(seed, self.given(.single))
         }
     }

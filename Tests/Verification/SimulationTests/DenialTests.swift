@@ -14,9 +14,9 @@ struct DenialTests {
 
     @Test("no seed finds anything wrong", arguments: [false, true]) func seeds(isStrong: Bool) {
         var given = self.given(isStrong: isStrong)
-        let without = ScenarioGenerator.scenario(seed: 3, given)
-        given.denies = true
-        var scenario = ScenarioGenerator.scenario(seed: 3, given)
+        let without = ScenarioGenerator.makeScenario(seed: 3, overrides: given)
+        given.deniesReplication = true
+        var scenario = ScenarioGenerator.makeScenario(seed: 3, overrides: given)
         #expect(scenario.faults.count > without.faults.count)
         scenario.faults = Array(scenario.faults.prefix(without.faults.count))
         #expect(scenario == without, "the rest of a seed stays")
@@ -26,7 +26,7 @@ struct DenialTests {
     }
 
     @Test("regions that leave for another reason spare a run none of its checks") func dissolved() {
-        var scenario = ScenarioGenerator.scenario(seed: 1, self.given(isStrong: true))
+        var scenario = ScenarioGenerator.makeScenario(seed: 1, overrides: self.given(isStrong: true))
         scenario.strong?.dissolvesAt = .seconds(2)
         scenario.faults = Fault.replicationDenial(of: 0, among: 0..<3).map {
             PlannedFault(at: 0, lasts: .seconds(1), fault: $0)

@@ -10,7 +10,7 @@ import Testing
         var deque = Deque<Int>()
         var model: [Int] = []
         for number in 0..<500 {
-            switch random.below(6) {
+            switch random.next(below: 6) {
             case 0:
                 deque.prepend(number)
                 model.insert(number, at: 0)

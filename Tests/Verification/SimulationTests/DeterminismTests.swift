@@ -11,7 +11,7 @@ import Testing
     static func scenario(_ seed: UInt64) -> Scenario {
         var given = ScenarioGenerator.Overrides()
         given.duration = .seconds(6)
-        return ScenarioGenerator.scenario(seed: seed, given)
+        return ScenarioGenerator.makeScenario(seed: seed, overrides: given)
     }
 
     /// Runs a seed and keeps the hash at every event.
@@ -31,7 +31,7 @@ import Testing
             first.report.traceHash == second.report.traceHash,
             "seed \(seed): \(Self.divergence(first.lines, second.lines))"
         )
-        #expect(first.report.randomFingerprint == second.report.randomFingerprint)
+        #expect(first.report.rngChecksum == second.report.rngChecksum)
         #expect(first.lines.count == second.lines.count)
         #expect(first.report.failures.isEmpty, "seed \(seed): \(first.report.failures)")
     }
@@ -64,7 +64,7 @@ import Testing
     /// Where two runs parted.
     static func divergence(_ one: [TraceLine], _ other: [TraceLine]) -> String {
         func text(_ line: TraceLine) -> String {
-            line.rendered((0...(line.peer ?? 0)).map { "n\($0)" })
+            line.rendered(nodeNames: (0...(line.peer ?? 0)).map { "n\($0)" })
         }
         for (left, right) in zip(one, other) where left.hash != right.hash {
             return "event \(left.sequence) differs:\n  \(text(left))\n  \(text(right))"

@@ -11,7 +11,7 @@ struct DisassociationTests {
         given.plan = ClusterPlan(name: "3x1", regions: regions, nodesPerRegion: 1)
         (given.disassociates, given.rate) = (true, 40)
         for seed in 1...3 as ClosedRange<UInt64> {
-            let scenario = ScenarioGenerator.scenario(seed: seed, given)
+            let scenario = ScenarioGenerator.makeScenario(seed: seed, overrides: given)
             #expect(!scenario.disassociations.isEmpty)
             #expect(try Scenario(json: scenario.json).disassociations == scenario.disassociations)
             #expect(SeedRuns.expectNothingWrong(seed, given).phase == "done")

@@ -32,7 +32,7 @@ import Testing
             ([region, step], 22, 3), ([set], 100, 50), ([step, set, region], 115, 50),
         ]
         for (faults, offset, drift) in expected {
-            let clock = plan.clock(of: 1, under: others + faults)
+            let clock = plan.clockSetting(of: 1, under: others + faults)
             #expect(clock == .init(offset: offset, drift: drift), "\(faults)")
         }
     }
@@ -40,7 +40,7 @@ import Testing
     @Test("a share of the seeds has them")
     func swarmVaries() {
         let count = (1...100).count { seed in
-            let faults = ScenarioGenerator.scenario(seed: UInt64(seed), SeedRuns.given(60)).faults
+            let faults = ScenarioGenerator.makeScenario(seed: UInt64(seed), overrides: SeedRuns.given(60)).faults
             // Where nodes come and go more of them are aimed at these.
             return faults.contains { FaultKind.drawnLast.contains($0.fault.kind) }
                 && !faults.contains { $0.fault.kind == .nodes }

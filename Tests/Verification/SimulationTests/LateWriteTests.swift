@@ -8,9 +8,9 @@ import Testing
     private func count(under problem: SimulatedEndpointFault) throws -> (timedOut: Int, applied: Int) {
         var given = SeedRuns.given(8, tables: .plain)
         given.faults = .none
-        let drawn = ScenarioGenerator.scenario(seed: 1, given)
+        let drawn = ScenarioGenerator.makeScenario(seed: 1, overrides: given)
         var workload = WorkloadPlan(regions: [0])
-        workload.mix = WorkloadPlan.Mix(put: 1, eventualGet: 0)
+        workload.mix = WorkloadPlan.OperationMix(put: 1, eventualGet: 0)
         var scenario = Scenario(
             seed: 1,
             plan: drawn.plan,
@@ -22,9 +22,9 @@ import Testing
         ]
         let report = Simulator.run(scenario, SimulationOptions())
         #expect(report.failures.isEmpty, "\(report.failures)")
-        var writes: [UInt64: WriteName] = [:]
-        var timedOut: Set<WriteName> = []
-        var applied: Set<WriteName> = []
+        var writes: [UInt64: InternedWriteID] = [:]
+        var timedOut: Set<InternedWriteID> = []
+        var applied: Set<InternedWriteID> = []
         for event in try #require(report.history).events {
             switch event {
             case .invoke(let invocation): writes[invocation.id] = invocation.write

@@ -17,14 +17,14 @@ import Testing
     }
 
     @Test("a quarter of all seeds have changes, of every kind") func swarmVaries() {
-        let seeds = (1...200).map { ScenarioGenerator.scenario(seed: $0, SeedRuns.given(60)) }.map { scenario in
+        let seeds = (1...200).map { ScenarioGenerator.makeScenario(seed: $0, overrides: SeedRuns.given(60)) }.map { scenario in
             scenario.faults.compactMap {
                 if case .nodes(let change) = $0.fault { change } else { nil }
             }
         }
         #expect((35...65).contains(seeds.count { !$0.isEmpty }))
         let changes = seeds.flatMap { $0 }
-        #expect(Set(changes.map(\.end)) == Set(NodeChange.RemovalMode.allCases))
+        #expect(Set(changes.map(\.removalMode)) == Set(NodeMembershipChange.RemovalMode.allCases))
         #expect(
             Set(changes.map { [$0.adding.count, $0.removing.count] }).isSuperset(of: [
                 [1, 0], [3, 0], [0, 1], [1, 1], [3, 3],

@@ -50,17 +50,17 @@ import Testing
         let names = DeterminismTests.scenario(seed).plan.nodeNames
         struct Place: Hashable {
             var node: String
-            var key: KeyName
+            var key: InternedKey
         }
-        var held: [Place: WriteName] = [:]
+        var held: [Place: InternedWriteID] = [:]
         // A node that has left the cluster keeps its disk, and has no final state in the history.
         let states = try #require(recording.samples.last).states
-        for holding in recording.holdings where states[holding.node] != .dead {
+        for holding in recording.replicaValues where states[holding.node] != .dead {
             held[Place(node: names[holding.node], key: holding.key)] = holding.write
         }
-        var final: [Place: WriteName] = [:]
+        var final: [Place: InternedWriteID] = [:]
         for case .final(let state) in history.events {
-            final[Place(node: history.names.display(state.node), key: state.key)] = state.write.name
+            final[Place(node: history.names.displayName(state.node), key: state.key)] = state.write.name
         }
         #expect(!final.isEmpty)
         #expect(held == final)
@@ -70,7 +70,7 @@ import Testing
         var options = SimulationOptions()
         var filming = RunSamplingOptions()
         let death = RunRecording.start + .seconds(5)
-        filming.ending = RunSamplingOptions.Ending(at: death, text: "Fatal error")
+        filming.ending = RunSamplingOptions.ExpectedCrash(at: death, text: "Fatal error")
         options.sampling = filming
         let report = Simulator.run(DeterminismTests.scenario(3), options)
         let failure = try #require(report.failures.first)

@@ -6,10 +6,10 @@ import Testing
 @Suite("What a cluster costs") struct ScaleTests {
     @Test("messages, streams and records follow the formulas", arguments: zip([2, 8], [5, 3]))
     func formulas(regions: Int, nodes: Int) throws {
-        var size = ScaleStudy.Size(regions: regions, nodesPerRegion: nodes)
+        var size = ScalabilityBenchmark.ClusterSize(regions: regions, nodesPerRegion: nodes)
         size.writesPerSecond = 20
-        let study = ScaleStudy(size)
-        var sent: [ScaleStudy.Step: MessageCount] = [:]
+        let study = ScalabilityBenchmark(size)
+        var sent: [ScalabilityBenchmark.Step: MessageCount] = [:]
         try study.run { sent[$0.step] = $0.sent }
         let all = regions * nodes
         #expect(study.streams.open == all * (all - 1))
@@ -23,7 +23,7 @@ import Testing
             #expect(idle[purpose].messages == 0, "\(purpose)")
         }
 
-        let writes = size.writesPerSecond * ScaleStudy.writeSeconds
+        let writes = size.writesPerSecond * ScalabilityBenchmark.writeSeconds
         let written = try #require(sent[.writes])
         #expect(written[.replication].messages == writes * 2 * (regions - 1))
         #expect((4 * regions...9 * regions).contains(written[.partitions].messages / writes))

@@ -3,7 +3,7 @@ import Simulation
 import Testing
 
 @Suite("Capacity runs out while everything breaks") struct ScarcityTests {
-    private func given(_ requests: ScenarioGenerator.Requests) -> ScenarioGenerator.Overrides {
+    private func given(_ requests: ScenarioGenerator.RequestKinds) -> ScenarioGenerator.Overrides {
         var given = SeedRuns.given(8, requests: requests)
         given.throttles = true
         return given
@@ -11,9 +11,9 @@ import Testing
 
     @Test(
         "no seed finds anything wrong",
-        arguments: [.wide, .transactions, .statements] as [ScenarioGenerator.Requests]
+        arguments: [.wide, .transactions, .statements] as [ScenarioGenerator.RequestKinds]
     )
-    func seeds(requests: ScenarioGenerator.Requests) {
+    func seeds(requests: ScenarioGenerator.RequestKinds) {
         let reports = (1...2).map { SeedRuns.expectNothingWrong($0, self.given(requests)) }
         #expect(reports.contains { $0.throttled > 0 })
     }

@@ -9,9 +9,9 @@ import Testing
         var given = ScenarioGenerator.Overrides()
         given.duration = .seconds(30)
         given.faults = .kinds(FaultKind.allCases)
-        let scenario = ScenarioGenerator.scenario(seed: seed, given)
+        let scenario = ScenarioGenerator.makeScenario(seed: seed, overrides: given)
         #expect(!scenario.faults.isEmpty)
-        let bytes = Array(scenario.json.pretty().utf8)
+        let bytes = Array(scenario.json.prettyPrinted().utf8)
         let read = try Scenario(json: try JSONValue(parsing: bytes))
         #expect(read == scenario, "seed \(seed)")
     }
@@ -37,7 +37,7 @@ import Testing
         var seen: [FaultKind] = []
         var shapes: [Int] = []
         for seed in 1...80 as ClosedRange<UInt64> {
-            let scenario = ScenarioGenerator.scenario(seed: seed, given)
+            let scenario = ScenarioGenerator.makeScenario(seed: seed, overrides: given)
             let kinds = FaultKind.allCases.filter { kind in
                 scenario.faults.contains { $0.fault.kind == kind }
             }
@@ -53,7 +53,7 @@ import Testing
     func powerNeedsSync() {
         let given = ScenarioGenerator.Overrides()
         for seed in 1...200 as ClosedRange<UInt64> {
-            let scenario = ScenarioGenerator.scenario(seed: seed, given)
+            let scenario = ScenarioGenerator.makeScenario(seed: seed, overrides: given)
             let losesPower = scenario.faults.contains { $0.fault.kind == .power }
             if losesPower { #expect(scenario.plan.durability == .disk, "seed \(seed)") }
         }

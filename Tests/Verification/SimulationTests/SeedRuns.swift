@@ -8,8 +8,8 @@ enum SeedRuns {
     /// What a seed is drawn with; the rest is left to the swarm.
     static func given(
         _ seconds: UInt64,
-        tables: ScenarioGenerator.Tables = .swarm,
-        requests: ScenarioGenerator.Requests = .swarm
+        tables: ScenarioGenerator.TableFeatures = .swarm,
+        requests: ScenarioGenerator.RequestKinds = .swarm
     ) -> ScenarioGenerator.Overrides {
         var given = ScenarioGenerator.Overrides()
         given.duration = .seconds(seconds)
@@ -27,7 +27,7 @@ enum SeedRuns {
     ) -> SimulationReport {
         var options = SimulationOptions()
         options.checksInvariants = true
-        let report = Simulator.run(ScenarioGenerator.scenario(seed: seed, given), options)
+        let report = Simulator.run(ScenarioGenerator.makeScenario(seed: seed, overrides: given), options)
         #expect(
             report.failures.isEmpty,
             """
@@ -36,7 +36,7 @@ enum SeedRuns {
             \(given.isImmediate ? " --immediate" : "")\
             \(given.isWild ? " --wild" : "")\(given.throttles == true ? " --throttles" : "")\
             \(given.archives == true ? " --backups" : "")\(given.caches ? " --caches" : "")\
-            \(given.isStrong ? " --strong" : "")\(given.denies ? " --denials" : "")\
+            \(given.isStrong ? " --strong" : "")\(given.deniesReplication ? " --denials" : "")\
             \(given.disassociates ? " --disassociations" : "")\
             \(given.isTargeted ? " --targeted" : "")\
             \(given.stressPattern.map { " --situation \($0.rawValue)" } ?? ""): \
@@ -49,8 +49,8 @@ enum SeedRuns {
 
     /// A scenario that was written to a file and read again is the same.
     static func expectSurvivesFile(_ seed: UInt64, _ given: ScenarioGenerator.Overrides) throws {
-        let scenario = ScenarioGenerator.scenario(seed: seed, given)
-        let bytes = Array(scenario.json.pretty().utf8)
+        let scenario = ScenarioGenerator.makeScenario(seed: seed, overrides: given)
+        let bytes = Array(scenario.json.prettyPrinted().utf8)
         let read = try Scenario(json: try JSONValue(parsing: bytes))
         #expect(read == scenario, "seed \(seed)")
     }

@@ -25,7 +25,7 @@ import Testing
 
     @Test("nothing is wrong when replication is late", arguments: [3, 4] as [UInt64])
     func lateReplication(seed: UInt64) {
-        var scenario = ScenarioGenerator.scenario(seed: seed, SeedRuns.given(10))
+        var scenario = ScenarioGenerator.makeScenario(seed: seed, overrides: SeedRuns.given(10))
         scenario.plan.replicationDelay = ReplicationDelay(
             delay: .milliseconds(400),
             jitter: .milliseconds(300)
@@ -40,7 +40,7 @@ import Testing
         var given = SeedRuns.given(15)
         given.faults = .kinds([.crash, .freeze, .partition])
         given.rate = 100
-        let report = Simulator.run(ScenarioGenerator.scenario(seed: 4, given), SimulationOptions())
+        let report = Simulator.run(ScenarioGenerator.makeScenario(seed: 4, overrides: given), SimulationOptions())
         #expect(report.failures.isEmpty, "\(report.failures)")
         #expect(report.faults > 0)
         #expect(report.succeeded > 100)
@@ -53,7 +53,7 @@ import Testing
         var options = SimulationOptions()
         options.checksInvariants = true
         for seed in [25, 26, 27] as [UInt64] {
-            let report = Simulator.run(ScenarioGenerator.scenario(seed: seed, given), options)
+            let report = Simulator.run(ScenarioGenerator.makeScenario(seed: seed, overrides: given), options)
             #expect(report.failures.isEmpty, "seed \(seed): \(report.failures)")
         }
     }
@@ -64,11 +64,11 @@ import Testing
         // It is run more than a dozen times, so it is a light one.
         var given = SeedRuns.given(10, tables: .plain, requests: .single)
         given.rate = 30
-        let finding = MutationTester.findSeed(for: .acknowledgedBeforeCommit, seeds: 7...40, given)
+        let finding = MutationTester.findFailingSeed(for: .acknowledgedBeforeCommit, seeds: 7...40, overrides: given)
         let seed = try #require(finding.seed)
-        let scenario = ScenarioGenerator.scenario(seed: seed, given)
+        let scenario = ScenarioGenerator.makeScenario(seed: seed, overrides: given)
         options.checksInvariants = true
-        var shrinker = try #require(Shrinker(scenario, options, LocalRunner(), runsMax: 12))
+        var shrinker = try #require(ScenarioShrinker(scenario, options, LocalRunner(), runsMax: 12))
         shrinker.shrink()
         #expect(shrinker.trial.operations < finding.operations)
         let again = Simulator.run(try Scenario(json: shrinker.scenario.json), options)
@@ -77,17 +77,17 @@ import Testing
 }
 
 /// One run after the other, in this process.
-private struct LocalRunner: TrialRunner {
+private struct LocalRunner: ShrinkTrialRunner {
     let parallelism = 1
     let isStopped = false
 
-    func first(
-        of scenarios: [Scenario],
-        _ options: SimulationOptions,
-        where isWanted: (ShrinkTrial) -> Bool
-    ) -> (place: Int, trial: ShrinkTrial)? {
+    func runUntilMatch(
+        _ scenarios: [Scenario],
+        options: SimulationOptions,
+        where isWanted: (ShrinkTrialResult) -> Bool
+    ) -> (place: Int, trial: ShrinkTrialResult)? {
         for (place, scenario) in scenarios.enumerated() {
-            let trial = ShrinkTrial(Simulator.run(scenario, options))
+            let trial = ShrinkTrialResult(Simulator.run(scenario, options))
             if isWanted(trial) { return (place, trial) }
         }
         return nil

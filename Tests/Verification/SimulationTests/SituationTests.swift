@@ -39,7 +39,7 @@ import Testing
 
     @Test("a region is asked whether it serves, also when its clients have no turn")
     func rareClients() {
-        var scenario = ScenarioGenerator.scenario(seed: 1, SeedRuns.given(1))
+        var scenario = ScenarioGenerator.makeScenario(seed: 1, overrides: SeedRuns.given(1))
         scenario.workload.operationsMax = 1
         #expect(Simulator.run(scenario, SimulationOptions()).failures.map(\.text) == [])
     }

@@ -13,19 +13,19 @@ import Testing
     func drawnLast() {
         let plain = SeedRuns.given(20, tables: .plain)
         for seed in 1...50 as ClosedRange<UInt64> {
-            var full = ScenarioGenerator.scenario(seed: seed, SeedRuns.given(20, tables: .full))
+            var full = ScenarioGenerator.makeScenario(seed: seed, overrides: SeedRuns.given(20, tables: .full))
             #expect(!full.workload.table.isPlain, "seed \(seed)")
             #expect(full.churn != nil, "seed \(seed)")
             full.workload.table = TablePlan()
             full.churn = nil
-            #expect(full == ScenarioGenerator.scenario(seed: seed, plain), "seed \(seed)")
+            #expect(full == ScenarioGenerator.makeScenario(seed: seed, overrides: plain), "seed \(seed)")
         }
     }
 
     @Test("a share of the seeds has indexes, and some come and go")
     func swarmVaries() {
         let tables = (1...200).map {
-            ScenarioGenerator.scenario(seed: $0, SeedRuns.given(20)).workload.table
+            ScenarioGenerator.makeScenario(seed: $0, overrides: SeedRuns.given(20)).workload.table
         }
         #expect((60...100).contains(tables.count { !$0.indexes.isEmpty }))
         #expect((30...70).contains(tables.count { $0.timeToLive != nil }))

@@ -17,7 +17,7 @@ import Testing
         let plan = ClusterPlan(name: "one", regions: ["us-east-1"], nodesPerRegion: 1)
         var workload = WorkloadPlan(regions: [0])
         (workload.keys, workload.latencyMax) = (3, 0)
-        workload.mix = WorkloadPlan.Mix(put: 1, eventualGet: 1)
+        workload.mix = WorkloadPlan.OperationMix(put: 1, eventualGet: 1)
         var scenario = Scenario(seed: 1, plan: plan, workload: workload, duration: .seconds(1))
         scenario.faults = [
             PlannedFault(at: 0, lasts: .seconds(1), fault: .targeted(.request(fault)))
@@ -31,9 +31,9 @@ import Testing
     func drawing() throws {
         var given = Self.given(nodes: 3)
         try SeedRuns.expectSurvivesFile(2, given)
-        var scenario = ScenarioGenerator.scenario(seed: 2, given)
+        var scenario = ScenarioGenerator.makeScenario(seed: 2, overrides: given)
         given.isTargeted = false
-        let without = ScenarioGenerator.scenario(seed: 2, given)
+        let without = ScenarioGenerator.makeScenario(seed: 2, overrides: given)
         #expect(scenario.faults.count > without.faults.count)
         scenario.faults = Array(scenario.faults.prefix(without.faults.count))
         #expect(scenario == without)
@@ -45,8 +45,8 @@ import Testing
             let given = Self.given(nodes: nodes)
             let report = SeedRuns.expectNothingWrong(seed, given)
             #expect(report.phase == "done")
-            let scenario = ScenarioGenerator.scenario(seed: seed, given)
-            effects.merge(report.effectsByName(in: scenario), uniquingKeysWith: +)
+            let scenario = ScenarioGenerator.makeScenario(seed: seed, overrides: given)
+            effects.merge(report.faultHitsByName(in: scenario), uniquingKeysWith: +)
         }
         let names = [
             "lost-response", "late-write", "error", "throttle", "delay", "stale-read",
@@ -61,7 +61,7 @@ import Testing
     func versionsInOneEntry(seed: UInt64) throws {
         var given = Self.given(nodes: 3)
         (given.tables, given.requests, given.rate) = (.swarm, .statements, 40)
-        let report = Simulator.run(ScenarioGenerator.scenario(seed: seed, given), SimulationOptions())
+        let report = Simulator.run(ScenarioGenerator.makeScenario(seed: seed, overrides: given), SimulationOptions())
         #expect(report.isGood, "\(report.failures) \(report.inconclusiveReasons)")
         var timestamps: [[UInt64]: Set<HistoryTimestamp>] = [:]
         for case .apply(let record) in try #require(report.history).events {
@@ -99,7 +99,7 @@ import Testing
         var fault = RequestFault("stale-read")
         fault.times = 5
         let report = self.run(fault)
-        var (latest, reads) = ([KeyName: ObservedValue](), [UInt64: KeyName]())
+        var (latest, reads) = ([InternedKey: ObservedValue](), [UInt64: InternedKey]())
         var staleCount = 0
         for event in try #require(report.history).events {
             switch event {

@@ -23,7 +23,7 @@ struct VectorTests {
         options.bug = .indexEntryLeft
         var given = self.given
         (given.faults, given.repartitions) = (.none, false)
-        var scenario = ScenarioGenerator.scenario(seed: 1, given)
+        var scenario = ScenarioGenerator.makeScenario(seed: 1, overrides: given)
         scenario.livenessTimeout = .seconds(8)
         let failure = Simulator.run(scenario, options).failures.first
         #expect(failure?.source == .index && failure?.text.contains("vector index cosine") == true)

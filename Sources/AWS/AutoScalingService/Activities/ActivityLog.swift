@@ -16,7 +16,7 @@ struct ActivityLog: Sendable {
     /// All activities, newest first.
     var all: [ScalingActivity] { (self.ended + self.open).sorted { $0.serial > $1.serial } }
 
-    func openActivity(for key: ScalingKey) -> ScalingActivity? { self.open.first { $0.key == key } }
+    func openActivity(for key: ScalableTargetKey) -> ScalingActivity? { self.open.first { $0.key == key } }
 
     /// Adds a new or restored activity.
     mutating func add(_ activity: ScalingActivity) {
@@ -31,7 +31,7 @@ struct ActivityLog: Sendable {
         else { return }
         self.open[index].status = .inProgress
         self.open[index].message =
-            "Successfully set \(ScalingActivity.describeGoal(self.open[index].key, change.to)). "
+            "Successfully set \(ScalingActivity.describeCapacity(of: self.open[index].key, units: change.to)). "
             + "Waiting for change to be fulfilled by dynamodb."
         self.revision += 1
     }
@@ -39,10 +39,10 @@ struct ActivityLog: Sendable {
     /// Ends an activity, which may have been open.
     ///
     /// An alarm fires every minute, so a repeated failure with the same reason is not logged again.
-    mutating func end(
+    mutating func endActivity(
         _ activity: ScalingActivity,
-        _ status: ScalingActivity.Status,
-        _ message: String?,
+        status: ScalingActivity.Status,
+        message: String?,
         at time: WallTime
     ) {
         if let index = self.open.firstIndex(where: { $0.id == activity.id }) {
@@ -55,7 +55,7 @@ struct ActivityLog: Sendable {
         activity.endedAt = time
         if status == .failed, activity.isPolicyTriggered,
             let last = self.ended.last(where: { $0.key == activity.key }), last.status == .failed,
-            last.notScaled == activity.notScaled, Self.reason(last) == Self.reason(activity)
+            last.notScaled == activity.notScaled, Self.failureReason(of: last) == Self.failureReason(of: activity)
         {
             return
         }
@@ -65,7 +65,7 @@ struct ActivityLog: Sendable {
     }
 
     /// The message without its first sentence, which names the units.
-    private static func reason(_ activity: ScalingActivity) -> Substring? {
+    private static func failureReason(of activity: ScalingActivity) -> Substring? {
         activity.message?.drop { $0 != "." }
     }
 

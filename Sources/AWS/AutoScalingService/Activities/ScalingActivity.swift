@@ -15,21 +15,21 @@ public struct ScalingActivity: Equatable, Sendable {
         case failed = "Failed"
     }
 
-    public let key: ScalingKey
+    public let key: ScalableTargetKey
     public let id: String
     let serial: Int
     public let description: String
     public let cause: String
     public let startedAt: WallTime
     /// The old and new capacity, if the activity changes capacity.
-    public internal(set) var change: Change?
+    public internal(set) var change: CapacityChange?
     public internal(set) var status = Status.pending
     public internal(set) var message: String?
     public internal(set) var endedAt: WallTime?
     /// `NotScaledReasons`.
     var notScaled: JSONValue?
 
-    public struct Change: Equatable, Sendable {
+    public struct CapacityChange: Equatable, Sendable {
         public var from: Int
         public var to: Int
     }
@@ -39,19 +39,19 @@ public struct ScalingActivity: Equatable, Sendable {
     var isPolicyTriggered: Bool { self.cause.hasPrefix("monitor alarm ") }
 
     public var json: JSONValue {
-        var json = self.key.json.adding([
+        var json = self.key.json.addingMembers([
             "ActivityId": .string(self.id), "Description": .string(self.description),
-            "Cause": .string(self.cause), "StartTime": .seconds(self.startedAt),
+            "Cause": .string(self.cause), "StartTime": .epochSeconds(self.startedAt),
             "StatusCode": .string(self.status.rawValue),
         ])
-        json["EndTime"] = self.endedAt.map { .seconds($0) }
+        json["EndTime"] = self.endedAt.map { .epochSeconds($0) }
         json["StatusMessage"] = self.message.map { .string($0) }
         json["NotScaledReasons"] = self.notScaled
         return json
     }
 
     /// Returns a phrase for AWS's status messages, such as `write capacity units to 10`.
-    static func describeGoal(_ key: ScalingKey, _ units: Int) -> String {
+    static func describeCapacity(of key: ScalableTargetKey, units: Int) -> String {
         "\(key.capacityKind.lowercased()) capacity units to \(units)"
     }
 
@@ -79,7 +79,7 @@ extension ScalingActivity {
     }
 
     init?(saved json: JSONValue, serial: Int) {
-        guard let key = ScalingKey(json), let id = json["ActivityId"]?.string,
+        guard let key = ScalableTargetKey(json), let id = json["ActivityId"]?.string,
             let status = Status(rawValue: json["StatusCode"]?.string ?? "")
         else { return nil }
         self.init(
@@ -91,7 +91,7 @@ extension ScalingActivity {
             startedAt: WallTime(saved: json["StartTime"]?.real)
         )
         if let from = json["From"]?.int, let to = json["To"]?.int, from >= 0, to > 0 {
-            self.change = Change(from: from, to: to)
+            self.change = CapacityChange(from: from, to: to)
         }
         self.status = status
         self.message = json["StatusMessage"]?.string

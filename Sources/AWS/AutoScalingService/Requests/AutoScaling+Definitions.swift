@@ -8,15 +8,15 @@ import Primitives
 /// Texts and rules are those of `behavioral/application-autoscaling` in AWS's emulator evaluation
 /// suite, where it has them.
 extension AutoScaling {
-    mutating func register(_ input: ScalingInput, at time: WallTime) throws(ServiceFailure)
+    mutating func registerTarget(_ input: ScalingInput, at time: WallTime) throws(ServiceFailure)
         -> JSONValue
     {
-        let (key, bounds) = (try input.key(), try input.bounds())
+        let (key, bounds) = (try input.readTargetKey(), try input.readCapacityBounds())
         let index = self.targetIndex(of: key)
         var target =
             if let index { self.targets[index] } else { try self.newTarget(key, bounds, at: time) }
         guard let range = bounds.applied(to: target.bounds) else { throw .invertedBounds }
-        if let blocker = self.blocker(to: key) { throw .invalid(blocker) }
+        if let blocker = self.unscalableReason(for: key) { throw .invalid(blocker) }
         guard index == nil || input.json["Tags"]?.members?.isEmpty != false else {
             throw .invalid(
                 "The scalable target that you tried to tag already exists. To update tags on an "
@@ -26,14 +26,14 @@ extension AutoScaling {
         target.bounds = range
         target.hasNewBounds = true
         try target.tags.merge(input)
-        try target.suspended.merge(try input.structure("SuspendedState"))
+        try target.suspended.merge(try input.readStructure("SuspendedState"))
         if let index { self.targets[index] = target } else { self.targets.append(target) }
         self.enforceBounds(index ?? self.targets.count - 1, at: time)
         return ["ScalableTargetARN": .string(target.arn(in: self.region))]
     }
 
     mutating func newTarget(
-        _ key: ScalingKey,
+        _ key: ScalableTargetKey,
         _ bounds: CapacityBounds,
         at time: WallTime
     ) throws(ServiceFailure) -> ScalableTarget {
@@ -45,7 +45,7 @@ extension AutoScaling {
         }
         return ScalableTarget(
             key: key,
-            id: self.ids.uuid(),
+            id: self.ids.nextUUID(),
             serial: self.ids.nextSerial(),
             createdAt: time,
             bounds: min...max
@@ -53,18 +53,18 @@ extension AutoScaling {
     }
 
     /// Removes a target with its policy, alarms and scheduled actions, but keeps its activities.
-    mutating func deregister(
+    mutating func deregisterTarget(
         _ input: ScalingInput,
         _ cloudWatch: inout CloudWatch,
         at time: WallTime
     ) throws(ServiceFailure) {
         let target = self.targets.remove(at: try self.requireTargetIndex(input, word: "found"))
-        target.policy?.alarms.delete(in: &cloudWatch, at: time)
+        target.policy?.alarms.deleteAll(in: &cloudWatch, at: time)
         if let activity = self.activities.openActivity(for: target.key), activity.status == .pending {
-            self.activities.end(
+            self.activities.endActivity(
                 activity,
-                .overridden,
-                "The scalable target was deregistered.",
+                status: .overridden,
+                message: "The scalable target was deregistered.",
                 at: time
             )
         }
@@ -73,21 +73,21 @@ extension AutoScaling {
     private func requireTargetIndex(_ input: ScalingInput, word: String = "registered")
         throws(ServiceFailure) -> Int
     {
-        let key = try input.key()
+        let key = try input.readTargetKey()
         guard let index = self.targetIndex(of: key) else {
-            throw .notFound("No scalable target \(word) for \(Self.text(key))")
+            throw .notFound("No scalable target \(word) for \(Self.describeKey(key))")
         }
         return index
     }
 
-    private static func text(_ key: ScalingKey) -> String {
+    private static func describeKey(_ key: ScalableTargetKey) -> String {
         "service namespace: dynamodb, resource ID: \(key.resource), "
             + "scalable dimension: \(key.dimension)"
     }
 
     /// Returns the index of the target that `ResourceARN` names.
     func targetIndexByARN(_ input: ScalingInput) throws(ServiceFailure) -> Int {
-        let arn = try input.required("ResourceARN", max: 1_011)
+        let arn = try input.requireString("ResourceARN", max: 1_011)
         guard arn.hasPrefix(ScalableTarget.arnPrefix(in: self.region)) else {
             throw .invalid("Access Denied")
         }
@@ -108,10 +108,10 @@ extension AutoScaling {
         _ cloudWatch: inout CloudWatch,
         at time: WallTime
     ) throws(ServiceFailure) -> JSONValue {
-        let name = try input.required("PolicyName", max: 256)
+        let name = try input.requireString("PolicyName", max: 256)
         let index = try self.requireTargetIndex(input)
         let target = self.targets[index]
-        let settings = try TrackingSettings(input, of: target.key)
+        let settings = try TargetTrackingSettings(input, of: target.key)
         var policy =
             target.policy
             ?? TargetTrackingPolicy(name, of: target, in: self.region, settings, createdAt: time)
@@ -121,10 +121,10 @@ extension AutoScaling {
             )
         }
         policy.settings = settings
-        let units = self.units(of: target.key) ?? target.bounds.lowerBound
+        let units = self.provisionedUnits(of: target.key) ?? target.bounds.lowerBound
         try policy.recreateAlarms(units, &self.ids, in: &cloudWatch, at: time)
         self.targets[index].policy = policy
-        return ["PolicyARN": .string(policy.arn), "Alarms": policy.alarms.json(cloudWatch)]
+        return ["PolicyARN": .string(policy.arn), "Alarms": policy.alarms.toJSON(cloudWatch)]
     }
 
     mutating func deletePolicy(
@@ -132,24 +132,24 @@ extension AutoScaling {
         _ cloudWatch: inout CloudWatch,
         at time: WallTime
     ) throws(ServiceFailure) {
-        let (name, key) = (try input.required("PolicyName"), try input.key())
+        let (name, key) = (try input.requireString("PolicyName"), try input.readTargetKey())
         guard let index = self.targetIndex(of: key), let policy = self.targets[index].policy,
             policy.name == name
         else {
-            throw .notFound("No scaling policy found for \(Self.text(key)), policy name: \(name)")
+            throw .notFound("No scaling policy found for \(Self.describeKey(key)), policy name: \(name)")
         }
-        policy.alarms.delete(in: &cloudWatch, at: time)
+        policy.alarms.deleteAll(in: &cloudWatch, at: time)
         self.targets[index].policy = nil
     }
 
     // MARK: Scheduled actions
 
-    mutating func putAction(
+    mutating func putScheduledAction(
         _ input: ScalingInput,
         at time: WallTime,
         _ zoneFile: (String) -> [UInt8]?
     ) throws(ServiceFailure) {
-        let name = try ScheduledAction.name(input)
+        let name = try ScheduledAction.parseName(input)
         let index = try self.requireTargetIndex(input)
         let actions = self.targets[index].actions
         let former = actions.firstIndex { $0.name == name }
@@ -165,7 +165,7 @@ extension AutoScaling {
         ) { name in
             if name == "UTC" || name == "Etc/UTC" { return .utc }
             // The name becomes part of a path.
-            let isPlain = PlainName.isPlain(name, punctuation: "/_+-")
+            let isPlain = NameValidator.isAlphanumeric(name, allowing: "/_+-")
             return isPlain && name.first?.isUppercase == true
                 ? zoneFile(name).flatMap(TimeZoneRule.init(file:)) : nil
         }
@@ -176,8 +176,8 @@ extension AutoScaling {
         }
     }
 
-    mutating func deleteAction(_ input: ScalingInput) throws(ServiceFailure) {
-        let name = try input.required("ScheduledActionName")
+    mutating func deleteScheduledAction(_ input: ScalingInput) throws(ServiceFailure) {
+        let name = try input.requireString("ScheduledActionName")
         let index = try self.requireTargetIndex(input)
         guard let action = self.targets[index].actions.firstIndex(where: { $0.name == name }) else {
             throw .notFound(

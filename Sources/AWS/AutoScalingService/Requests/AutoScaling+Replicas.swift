@@ -4,9 +4,9 @@ public import JSON
 public import Primitives
 
 /// The change that UpdateTableReplicaAutoScaling makes to one target in one region.
-public struct ReplicaScaling: Sendable {
+public struct ReplicaScalingChange: Sendable {
     public let region: String
-    let key: ScalingKey
+    let key: ScalableTargetKey
     /// The input that registers the target and puts its policy, or nil to remove both.
     let request: JSONValue?
 }
@@ -22,14 +22,14 @@ extension AutoScaling {
     /// Expands a request into per-region changes for a global table that was just observed here.
     ///
     /// A node has already validated the request against DynamoDB's model.
-    public func plan(_ input: JSONValue, of table: String) throws(ServiceFailure)
-        -> [ReplicaScaling]
+    public func planReplicaScaling(_ input: JSONValue, of table: String) throws(ServiceFailure)
+        -> [ReplicaScalingChange]
     {
         guard let observed = self.observedTables[table] else {
             throw .resourceNotFound("Global table with name: '\(table)' does not exist.")
         }
         let regions = (observed.replicas + [self.region]).sorted()
-        let writes = try Self.settingsUpdates(input, of: table, isWrite: true)
+        let writes = try Self.parseSettingsUpdates(input, of: table, isWrite: true)
         var updates = regions.flatMap { region in writes.map { (region, true, $0) } }
         var named: [String] = []
         for replica in input["ReplicaUpdates"]?.array ?? [] {
@@ -37,52 +37,52 @@ extension AutoScaling {
             guard regions.contains(region) else {
                 throw .resourceNotFound(Self.failureMessage(table) + " because it has no replica in ‘\(region)’.")
             }
-            guard !named.contains(region) else { throw .duplicate(kind: "regions", name: region, table: table) }
+            guard !named.contains(region) else { throw .duplicateEntry(kind: "regions", name: region, table: table) }
             named.append(region)
-            let reads = try Self.settingsUpdates(replica, of: table, isWrite: false)
+            let reads = try Self.parseSettingsUpdates(replica, of: table, isWrite: false)
             guard !reads.isEmpty else { throw .emptyUpdate(scope: " for region: ‘\(region)’", table: table) }
             updates += reads.map { (region, false, $0) }
         }
         guard !updates.isEmpty else { throw .emptyUpdate(scope: "", table: table) }
-        var plan: [ReplicaScaling] = []
+        var plan: [ReplicaScalingChange] = []
         for (region, isWrite, update) in updates {
             if let index = update.index,
                 observed.throughput(of: index) == nil || observed.creatingIndexes.contains(index)
             {
-                throw .noIndex(index, of: table, in: isWrite ? nil : region)
+                throw .indexNotFound(index, of: table, in: isWrite ? nil : region)
             }
-            let key = ScalingKey(table: table, index: update.index, isWrite: isWrite)
-            let request = try Self.request(update.settings, for: key)
+            let key = ScalableTargetKey(table: table, index: update.index, isWrite: isWrite)
+            let request = try Self.makeScalingRequest(update.settings, for: key)
             guard request == nil || !observed.isOnDemand else { throw .onDemandNotScalable(key, regions) }
-            plan.append(ReplicaScaling(region: region, key: key, request: request))
+            plan.append(ReplicaScalingChange(region: region, key: key, request: request))
         }
         return plan
     }
 
     /// Applies this region's part of a plan, replacing any policy with a different name.
-    public mutating func apply(
-        _ part: ReplicaScaling,
+    public mutating func applyReplicaScaling(
+        _ part: ReplicaScalingChange,
         _ cloudWatch: inout CloudWatch,
         at time: WallTime
     ) throws(ServiceFailure) {
         let location = self.targetIndex(of: part.key)
         self.changes += 1
         guard let input = part.request.map({ ScalingInput($0) }) else {
-            if location != nil { try self.deregister(ScalingInput(part.key.json), &cloudWatch, at: time) }
+            if location != nil { try self.deregisterTarget(ScalingInput(part.key.json), &cloudWatch, at: time) }
             return
         }
-        _ = try self.register(input, at: time)
+        _ = try self.registerTarget(input, at: time)
         if let location, let policy = self.targets[location].policy,
             policy.name != input.json["PolicyName"]?.string
         {
-            policy.alarms.delete(in: &cloudWatch, at: time)
+            policy.alarms.deleteAll(in: &cloudWatch, at: time)
             self.targets[location].policy = nil
         }
         _ = try self.putPolicy(input, &cloudWatch, at: time)
     }
 
     /// Returns the write settings of a request, or the read settings of one of its replicas.
-    private static func settingsUpdates(_ owner: JSONValue, of table: String, isWrite: Bool)
+    private static func parseSettingsUpdates(_ owner: JSONValue, of table: String, isWrite: Bool)
         throws(ServiceFailure) -> [SettingsUpdate]
     {
         let prefix = isWrite ? "" : "Replica"
@@ -91,8 +91,8 @@ extension AutoScaling {
         if let settings = owner[prefix + member], settings != .null { updates = [(nil, settings)] }
         var named: Set<String> = []
         for index in owner[prefix + "GlobalSecondaryIndexUpdates"]?.array ?? [] {
-            let name = try ScalingInput(index).required("IndexName")
-            guard named.insert(name).inserted else { throw .duplicate(kind: "indexes", name: name, table: table) }
+            let name = try ScalingInput(index).requireString("IndexName")
+            guard named.insert(name).inserted else { throw .duplicateEntry(kind: "indexes", name: name, table: table) }
             guard let settings = index[member], settings != .null else {
                 throw .emptyUpdate(scope: " for index: ‘\(name)’", table: table)
             }
@@ -102,7 +102,7 @@ extension AutoScaling {
     }
 
     /// Validates an `AutoScalingSettingsUpdate` and converts it to Application Auto Scaling input.
-    private static func request(_ settings: JSONValue, for key: ScalingKey) throws(ServiceFailure)
+    private static func makeScalingRequest(_ settings: JSONValue, for key: ScalableTargetKey) throws(ServiceFailure)
         -> JSONValue?
     {
         let isDisabled = settings["AutoScalingDisabled"]?.bool ?? false
@@ -126,7 +126,7 @@ extension AutoScaling {
             )
         }
         guard !isDisabled, let policy = settings["ScalingPolicyUpdate"] else { return nil }
-        var tracking = policy[TrackingSettings.member] ?? [:]
+        var tracking = policy[TargetTrackingSettings.member] ?? [:]
         tracking["PredefinedMetricSpecification"] = [
             "PredefinedMetricType": .string(key.metricType)
         ]
@@ -134,10 +134,10 @@ extension AutoScaling {
         request["MinCapacity"] = settings["MinimumUnits"]
         request["MaxCapacity"] = settings["MaximumUnits"]
         request["PolicyName"] = .string(policy["PolicyName"]?.string ?? key.defaultPolicyName)
-        request[TrackingSettings.member] = tracking
+        request[TargetTrackingSettings.member] = tracking
         // Validate now, so that an invalid request changes no region.
-        _ = try ScalingInput(request).bounds()
-        _ = try TrackingSettings(ScalingInput(request), of: key)
+        _ = try ScalingInput(request).readCapacityBounds()
+        _ = try TargetTrackingSettings(ScalingInput(request), of: key)
         return request
     }
 
@@ -152,7 +152,7 @@ extension ServiceFailure {
     }
 
     /// The error for a missing index; `region` is nil for an update of writes.
-    fileprivate static func noIndex(_ index: String, of table: String, in region: String?)
+    fileprivate static func indexNotFound(_ index: String, of table: String, in region: String?)
         -> ServiceFailure
     {
         let cause =
@@ -162,7 +162,7 @@ extension ServiceFailure {
         return .resourceNotFound("\(AutoScaling.failureMessage(table)) because \(cause).")
     }
 
-    fileprivate static func duplicate(kind: String, name: String, table: String) -> ServiceFailure
+    fileprivate static func duplicateEntry(kind: String, name: String, table: String) -> ServiceFailure
     {
         .invalid(
             AutoScaling.failureMessage(table)
@@ -177,7 +177,7 @@ extension ServiceFailure {
         )
     }
 
-    fileprivate static func onDemandNotScalable(_ key: ScalingKey, _ regions: [String]) -> ServiceFailure {
+    fileprivate static func onDemandNotScalable(_ key: ScalableTargetKey, _ regions: [String]) -> ServiceFailure {
         let replicas = regions.map { "'\($0.uppercased())'" }.joined(separator: ", ")
         let owner = key.isWrite ? "GlobalTable" : "Replica"
         return .invalid(

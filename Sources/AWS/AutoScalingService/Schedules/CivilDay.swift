@@ -11,7 +11,7 @@ struct CivilDay: Equatable {
     /// Creates the day that contains a Unix time.
     init(second: Int) {
         self.number = max(second, 0) / 86_400
-        let date = TimestampFormat.date(day: UInt64(self.number))
+        let date = TimestampFormat.civilDate(epochDay: UInt64(self.number))
         (self.year, self.month, self.day) = (Int(date.year), Int(date.month), Int(date.day))
     }
 
@@ -19,16 +19,16 @@ struct CivilDay: Equatable {
     var weekday: Int { (self.number + 4) % 7 }
 
     /// The last day of this month.
-    var lastDay: Int { self.length(of: self.month) }
+    var lastDay: Int { self.dayCount(inMonth: self.month) }
 
-    private func length(of month: Int) -> Int {
-        TimestampFormat.days(year: self.year, month: month + 1, day: 1) - TimestampFormat.days(year: self.year, month: month, day: 1)
+    private func dayCount(inMonth month: Int) -> Int {
+        TimestampFormat.daysSinceEpoch(year: self.year, month: month + 1, day: 1) - TimestampFormat.daysSinceEpoch(year: self.year, month: month, day: 1)
     }
 
     /// Returns the day number of a month's nth `weekday` in this year; week 5 means the last.
-    func number(ofWeekday weekday: Int, _ week: Int, in month: Int) -> Int {
-        let first = TimestampFormat.days(year: self.year, month: month, day: 1)
+    func dayNumber(ofWeekday weekday: Int, week: Int, in month: Int) -> Int {
+        let first = TimestampFormat.daysSinceEpoch(year: self.year, month: month, day: 1)
         let offset = (weekday - (first + 4) % 7 + 7) % 7 + 7 * (week - 1)
-        return first + (offset < self.length(of: month) ? offset : offset - 7)
+        return first + (offset < self.dayCount(inMonth: month) ? offset : offset - 7)
     }
 }

@@ -3,7 +3,7 @@ import AWSProtocols
 /// A cron expression of AWS: minutes, hours, day of the month, month, day of the week, year.
 struct Cron: Equatable, Sendable {
     /// The days selected by whichever of the two day fields is not `?`.
-    private enum Days: Equatable {
+    private enum DaySelector: Equatable {
         case ofMonth(Set<Int>)
         /// `L`, `L-2`.
         case beforeLast(Int)
@@ -17,7 +17,7 @@ struct Cron: Equatable, Sendable {
 
     private let minutes: Set<Int>
     private let hours: Set<Int>
-    private let days: Days
+    private let days: DaySelector
     private let months: Set<Int>
     private let years: Set<Int>
 
@@ -29,19 +29,19 @@ struct Cron: Equatable, Sendable {
     /// Parses the text between the parentheses of `cron(…)`.
     init(_ text: Substring) throws(ServiceFailure) {
         let fields = text.uppercased().split(separator: " ")
-        guard let first = fields.first else { throw Self.failure("Unexpected end of expression.") }
-        self.minutes = try Self.parseField(first, 0...59)
+        guard let first = fields.first else { throw Self.syntaxError("Unexpected end of expression.") }
+        self.minutes = try Self.parseField(first, in: 0...59)
         guard fields.count == 6 else {
-            throw Self.failure("It has six fields: minutes, hours, day, month, day of week, year.")
+            throw Self.syntaxError("It has six fields: minutes, hours, day, month, day of week, year.")
         }
-        self.hours = try Self.parseField(fields[1], 0...23)
-        self.months = try Self.parseField(fields[3], 1...12, Self.monthNames)
-        self.years = try Self.parseField(fields[5], 1_970...2_199)
+        self.hours = try Self.parseField(fields[1], in: 0...23)
+        self.months = try Self.parseField(fields[3], in: 1...12, names: Self.monthNames)
+        self.years = try Self.parseField(fields[5], in: 1_970...2_199)
         guard (fields[2] == "?") != (fields[4] == "?") else {
-            throw Self.failure("'?' must be specified for either Day-of-Month or Day-of-Week.")
+            throw Self.syntaxError("'?' must be specified for either Day-of-Month or Day-of-Week.")
         }
         self.days =
-            fields[4] == "?" ? try Self.daysOfMonth(fields[2]) : try Self.daysOfWeek(fields[4])
+            fields[4] == "?" ? try Self.parseDaysOfMonth(fields[2]) : try Self.parseDaysOfWeek(fields[4])
     }
 
     var matchesEveryHour: Bool { self.hours.count == 24 }
@@ -75,38 +75,38 @@ struct Cron: Equatable, Sendable {
 
     // MARK: Reading
 
-    private static func daysOfMonth(_ field: Substring) throws(ServiceFailure) -> Days {
+    private static func parseDaysOfMonth(_ field: Substring) throws(ServiceFailure) -> DaySelector {
         if field == "L" { return .beforeLast(0) }
         if field == "LW" { return .workday(nearest: nil) }
-        if field.hasPrefix("L-") { return .beforeLast(try Self.parseValue(field.dropFirst(2), 1...30)) }
-        if field.last == "W" { return .workday(nearest: try Self.parseValue(field.dropLast(), 1...31)) }
-        return .ofMonth(try Self.parseField(field, 1...31))
+        if field.hasPrefix("L-") { return .beforeLast(try Self.parseValue(field.dropFirst(2), in: 1...30)) }
+        if field.last == "W" { return .workday(nearest: try Self.parseValue(field.dropLast(), in: 1...31)) }
+        return .ofMonth(try Self.parseField(field, in: 1...31))
     }
 
-    private static func daysOfWeek(_ field: Substring) throws(ServiceFailure) -> Days {
+    private static func parseDaysOfWeek(_ field: Substring) throws(ServiceFailure) -> DaySelector {
         if field == "L" { return .ofWeek([7]) }
         if field.last == "L" {
-            return .weekday(try Self.parseValue(field.dropLast(), 1...7, Self.dayNames), week: nil)
+            return .weekday(try Self.parseValue(field.dropLast(), in: 1...7, names: Self.dayNames), week: nil)
         }
         guard let separator = field.firstIndex(of: "#") else {
-            return .ofWeek(try Self.parseField(field, 1...7, Self.dayNames))
+            return .ofWeek(try Self.parseField(field, in: 1...7, names: Self.dayNames))
         }
         return .weekday(
-            try Self.parseValue(field[..<separator], 1...7, Self.dayNames),
-            week: try Self.parseValue(field[separator...].dropFirst(), 1...5)
+            try Self.parseValue(field[..<separator], in: 1...7, names: Self.dayNames),
+            week: try Self.parseValue(field[separator...].dropFirst(), in: 1...5)
         )
     }
 
     /// `*`, `5`, `5,10`, `22-2`, `0/15`, `8-18/2`.
     private static func parseField(
         _ field: Substring,
-        _ range: ClosedRange<Int>,
-        _ names: [Substring] = []
+        in range: ClosedRange<Int>,
+        names: [Substring] = []
     ) throws(ServiceFailure) -> Set<Int> {
         var values: Set<Int> = []
         for part in field.split(separator: ",", omittingEmptySubsequences: false) {
             let halves = part.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
-            let step = halves.count == 2 ? try Self.parseValue(halves[1], 1...range.count) : 1
+            let step = halves.count == 2 ? try Self.parseValue(halves[1], in: 1...range.count) : 1
             var (first, last) = (range.lowerBound, range.upperBound)
             if halves[0] != "*" {
                 let ends = halves[0].split(
@@ -114,9 +114,9 @@ struct Cron: Equatable, Sendable {
                     maxSplits: 1,
                     omittingEmptySubsequences: false
                 )
-                first = try Self.parseValue(ends[0], range, names)
+                first = try Self.parseValue(ends[0], in: range, names: names)
                 if ends.count == 2 {
-                    last = try Self.parseValue(ends[1], range, names)
+                    last = try Self.parseValue(ends[1], in: range, names: names)
                 } else if halves.count == 1 {
                     last = first
                 }
@@ -132,22 +132,22 @@ struct Cron: Equatable, Sendable {
 
     private static func parseValue(
         _ word: Substring,
-        _ range: ClosedRange<Int>,
-        _ names: [Substring] = []
+        in range: ClosedRange<Int>,
+        names: [Substring] = []
     ) throws(ServiceFailure) -> Int {
         guard let value = names.firstIndex(of: word).map({ $0 + 1 }) ?? Int(word) else {
             let position = word.base.distance(from: word.base.startIndex, to: word.startIndex)
-            throw Self.failure("Illegal characters for this position: '\(word)'", at: position)
+            throw Self.syntaxError("Illegal characters for this position: '\(word)'", at: position)
         }
         guard range.contains(value) else {
-            throw Self.failure(
+            throw Self.syntaxError(
                 "\(value) is not between \(range.lowerBound) and \(range.upperBound)"
             )
         }
         return value
     }
 
-    private static func failure(_ details: String, at position: Int = -1) -> ServiceFailure {
+    private static func syntaxError(_ details: String, at position: Int = -1) -> ServiceFailure {
         .invalid(
             "Invalid schedule expression. Details: Invalid CRON expression: error at position "
                 + "\(position), details: \(details)"

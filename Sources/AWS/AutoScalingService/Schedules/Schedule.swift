@@ -12,10 +12,10 @@ enum Schedule: Equatable, Sendable {
         let body = text.dropFirst(name.count + 1).dropLast()
         if text.last == ")", name == "cron" {
             self = .cron(try Cron(body))
-        } else if text.last == ")", name == "rate", let seconds = Self.period(body) {
+        } else if text.last == ")", name == "rate", let seconds = Self.parseRateSeconds(body) {
             self = .rate(seconds: seconds)
         } else if text.last == ")", name == "at", body.count == 19,
-            let second = CivilTime.seconds(iso: body + "Z")
+            let second = CivilTime.parseISO8601(body + "Z")
         {
             self = .at(Int(second))
         } else {
@@ -28,7 +28,7 @@ enum Schedule: Equatable, Sendable {
     }
 
     /// `5 minutes`.
-    private static func period(_ text: Substring) -> Int? {
+    private static func parseRateSeconds(_ text: Substring) -> Int? {
         let digits = text.prefix(while: \.isNumber)
         var unit = text[digits.endIndex...]
         if unit.first == " " { unit.removeFirst() }

@@ -16,7 +16,7 @@ struct ScheduledAction: Sendable {
     private let start: Int?
     private let end: Int?
     /// The first second that has not been checked yet.
-    private var next: Int
+    private var nextUncheckedSecond: Int
 
     /// The age in seconds beyond which a missed occurrence is skipped, such as after the machine
     /// sleeps.
@@ -34,16 +34,16 @@ struct ScheduledAction: Sendable {
         now: WallTime,
         zones: (String) -> TimeZoneRule?
     ) throws(ServiceFailure) {
-        self.name = try Self.name(input)
+        self.name = try Self.parseName(input)
         self.serial = former?.serial ?? serial
         self.createdAt = former?.createdAt ?? createdAt
-        self.next = now.epochSecond
-        guard let text = try input.text("Schedule") ?? former?.text else {
+        self.nextUncheckedSecond = now.epochSecond
+        guard let text = try input.readString("Schedule") ?? former?.text else {
             throw .invalid("Schedule must be set")
         }
         self.text = text
         self.schedule = try Schedule(text)
-        let zoneName = try input.text("Timezone")
+        let zoneName = try input.readString("Timezone")
         self.zoneName = zoneName ?? former?.zoneName
         if let zoneName {
             guard let zone = zones(zoneName) else {
@@ -53,12 +53,12 @@ struct ScheduledAction: Sendable {
         } else {
             self.zone = former?.zone ?? .utc
         }
-        self.start = try input.time("StartTime")
-        self.end = try input.time("EndTime")
+        self.start = try input.readTime("StartTime")
+        self.end = try input.readTime("EndTime")
         guard self.start ?? 0 <= self.end ?? .max else {
             throw .invalid("StartTime must be before EndTime")
         }
-        let bounds = try input.structure("ScalableTargetAction")?.bounds() ?? former?.bounds
+        let bounds = try input.readStructure("ScalableTargetAction")?.readCapacityBounds() ?? former?.bounds
         guard let bounds, bounds != CapacityBounds() else {
             throw .invalid(
                 "At least one of minimum capacity and maximum capacity should be provided."
@@ -67,8 +67,8 @@ struct ScheduledAction: Sendable {
         self.bounds = bounds
     }
 
-    static func name(_ input: ScalingInput) throws(ServiceFailure) -> String {
-        let name = try input.required("ScheduledActionName", max: 256)
+    static func parseName(_ input: ScalingInput) throws(ServiceFailure) -> String {
+        let name = try input.requireString("ScheduledActionName", max: 256)
         let isPlain = name.unicodeScalars.allSatisfy {
             $0.value >= 0x20 && !(0x7F...0x9F).contains($0.value)
                 && !":/|".unicodeScalars.contains($0)
@@ -76,22 +76,22 @@ struct ScheduledAction: Sendable {
         guard isPlain, name.first != " ", name.last != " " else {
             let pattern =
                 #"(?!((^[ ]+.*)|(.*([\u0000-\u001f]|[\u007f-\u009f]|[:/|])+.*)|(.*[ ]+$))).+"#
-            throw .constraint(
-                name,
-                "ScheduledActionName",
-                "satisfy regular expression pattern: " + pattern
+            throw .constraintViolation(
+                value: name,
+                path: "ScheduledActionName",
+                rule: "satisfy regular expression pattern: " + pattern
             )
         }
         return name
     }
 
-    func json(of target: ScalableTarget, in region: String) -> JSONValue {
+    func toJSON(of target: ScalableTarget, in region: String) -> JSONValue {
         let arn =
             target.arn(of: "scheduledAction", in: region) + ":scheduledActionName/" + self.name
-        var json = target.key.json.adding([
+        var json = target.key.json.addingMembers([
             "ScheduledActionName": .string(self.name), "ScheduledActionARN": .string(arn),
             "Schedule": .string(self.text), "ScalableTargetAction": self.bounds.json,
-            "CreationTime": .seconds(self.createdAt),
+            "CreationTime": .epochSeconds(self.createdAt),
         ])
         json["Timezone"] = self.zoneName.map { .string($0) }
         json["StartTime"] = self.start.map { .integer($0) }
@@ -102,9 +102,9 @@ struct ScheduledAction: Sendable {
     /// Returns the latest second at which the action became due since the previous call, if any.
     mutating func pollDueTime(at time: WallTime) -> Int? {
         let now = time.epochSecond
-        let first = max(self.next, now - Self.latenessMax, self.start ?? 0)
+        let first = max(self.nextUncheckedSecond, now - Self.latenessMax, self.start ?? 0)
         let last = min(now, self.end ?? .max)
-        self.next = max(self.next, now + 1)
+        self.nextUncheckedSecond = max(self.nextUncheckedSecond, now + 1)
         guard first <= last else { return nil }
         return self.schedule.lastOccurrence(
             in: first...last,

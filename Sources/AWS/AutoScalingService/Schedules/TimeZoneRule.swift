@@ -19,7 +19,7 @@ struct TimeZoneRule: Equatable, Sendable {
 
     let text: String
     /// Seconds east of Greenwich.
-    private var standard = 0
+    private var standardOffset = 0
     private var summer: DaylightSaving?
 
     static let utc = TimeZoneRule()
@@ -38,7 +38,7 @@ struct TimeZoneRule: Equatable, Sendable {
         self.text = text
         let parts = text.split(separator: ",")
         guard var rest = parts.first, let standard = Self.parseOffset(&rest) else { return nil }
-        self.standard = standard
+        self.standardOffset = standard
         guard parts.count > 1 else { return }
         guard parts.count == 3, let start = Self.parseTransition(parts[1]), let end = Self.parseTransition(parts[2])
         else { return nil }
@@ -47,12 +47,12 @@ struct TimeZoneRule: Equatable, Sendable {
 
     /// Returns the offset of local time from UTC, in seconds.
     func offset(at second: Int) -> Int {
-        guard let summer else { return self.standard }
+        guard let summer else { return self.standardOffset }
         let (start, end) = self.transitions(of: summer, around: second)
         // South of the equator a year begins and ends in summer.
         let isSummer =
             start < end ? (start..<end).contains(second) : !(end..<start).contains(second)
-        return isSummer ? summer.offset : self.standard
+        return isSummer ? summer.offset : self.standardOffset
     }
 
     /// Returns the latest local time that clocks have shown up to a UTC second.
@@ -60,7 +60,7 @@ struct TimeZoneRule: Equatable, Sendable {
     /// It pauses during a repeated hour and jumps over a skipped one, so it passes every local time
     /// once.
     func latestLocalTime(at second: Int) -> Int {
-        guard let summer else { return second + self.standard }
+        guard let summer else { return second + self.standardOffset }
         let (start, end) = self.transitions(of: summer, around: second)
         return [start - 1, end - 1].filter { $0 < second }
             .reduce(second + self.offset(at: second)) { max($0, $1 + self.offset(at: $1)) }
@@ -68,12 +68,12 @@ struct TimeZoneRule: Equatable, Sendable {
 
     /// Returns the UTC start and end of daylight saving in the year that contains `second`.
     private func transitions(of summer: DaylightSaving, around second: Int) -> (start: Int, end: Int) {
-        let day = CivilDay(second: second + self.standard)
+        let day = CivilDay(second: second + self.standardOffset)
         let local = { (change: Transition) in
-            day.number(ofWeekday: change.weekday, change.week, in: change.month) * 86_400
+            day.dayNumber(ofWeekday: change.weekday, week: change.week, in: change.month) * 86_400
                 + change.second
         }
-        return (local(summer.start) - self.standard, local(summer.end) - summer.offset)
+        return (local(summer.start) - self.standardOffset, local(summer.end) - summer.offset)
     }
 
     /// Consumes a zone name and its offset, which POSIX counts westward.
@@ -82,11 +82,11 @@ struct TimeZoneRule: Equatable, Sendable {
             rest.first == "<" ? rest.drop { $0 != ">" }.dropFirst() : rest.drop(while: \.isLetter)
         let clock = rest.prefix { $0.isNumber || "+-:".contains($0) }
         rest = rest[clock.endIndex...]
-        return Self.seconds(clock).map { -$0 }
+        return Self.parseClockSeconds(clock).map { -$0 }
     }
 
     /// `-3:30`.
-    private static func seconds(_ clock: Substring) -> Int? {
+    private static func parseClockSeconds(_ clock: Substring) -> Int? {
         let parts = clock.split(separator: ":").map { Int16($0).map { abs(Int($0)) } }
         guard (1...3).contains(parts.count), !parts.contains(nil) else { return nil }
         let seconds = zip(parts, [3_600, 60, 1]).reduce(0) { $0 + ($1.0 ?? 0) * $1.1 }
@@ -99,7 +99,7 @@ struct TimeZoneRule: Equatable, Sendable {
         let date = parts.first?.split(separator: ".").compactMap { Int($0) } ?? []
         guard text.first == "M", date.count == 3, (1...12).contains(date[0]),
             (1...5).contains(date[1]), (0...6).contains(date[2]),
-            let second = parts.count > 1 ? Self.seconds(parts[1]) : 7_200
+            let second = parts.count > 1 ? Self.parseClockSeconds(parts[1]) : 7_200
         else { return nil }
         return Transition(month: date[0], week: date[1], weekday: date[2], second: second)
     }

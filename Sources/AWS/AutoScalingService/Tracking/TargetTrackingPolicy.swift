@@ -13,12 +13,12 @@ struct TargetTrackingPolicy: Sendable {
         var isScaleOut: Bool
     }
 
-    let key: ScalingKey
+    let key: ScalableTargetKey
     let name: String
     let arn: String
     let createdAt: WallTime
-    var settings: TrackingSettings
-    var alarms = TrackingAlarms()
+    var settings: TargetTrackingSettings
+    var alarms = TargetTrackingAlarms()
     /// The last data point handled; an alarm fires once for each minute that it is in ALARM.
     private var lastHandledMinute = 0
     /// The size and completion time of the policy's last capacity change.
@@ -28,7 +28,7 @@ struct TargetTrackingPolicy: Sendable {
         _ name: String,
         of target: ScalableTarget,
         in region: String,
-        _ settings: TrackingSettings,
+        _ settings: TargetTrackingSettings,
         createdAt: WallTime
     ) {
         self.key = target.key
@@ -40,11 +40,11 @@ struct TargetTrackingPolicy: Sendable {
 
     /// The policy's description, without its alarms.
     var json: JSONValue {
-        self.key.json.adding([
+        self.key.json.addingMembers([
             "PolicyARN": .string(self.arn), "PolicyName": .string(self.name),
             "PolicyType": "TargetTrackingScaling",
-            TrackingSettings.member: self.settings.json(of: self.key),
-            "CreationTime": .seconds(self.createdAt),
+            TargetTrackingSettings.member: self.settings.toJSON(of: self.key),
+            "CreationTime": .epochSeconds(self.createdAt),
         ])
     }
 
@@ -54,11 +54,11 @@ struct TargetTrackingPolicy: Sendable {
     }
 
     /// Returns the decision for an alarm data point that has not been handled yet.
-    mutating func decide(
-        _ current: Int,
+    mutating func decideCapacity(
+        current: Int,
         within bounds: ClosedRange<Int>,
-        _ suspended: ScalableTarget.Suspension,
-        _ cloudWatch: CloudWatch,
+        suspended: ScalableTarget.SuspendedState,
+        cloudWatch: CloudWatch,
         at time: WallTime
     ) -> Decision? {
         let high = self.alarms.firingAlarm(.high, in: cloudWatch)
@@ -105,7 +105,7 @@ struct TargetTrackingPolicy: Sendable {
     /// assume.
     func hasOutdatedAlarms(_ current: Int, _ cloudWatch: CloudWatch) -> Bool {
         guard current != self.alarms.units else { return false }
-        let kind: TrackingAlarms.Kind =
+        let kind: TargetTrackingAlarms.Kind =
             current > self.alarms.units ? .provisionedHigh : .provisionedLow
         return self.alarms.firingAlarm(kind, in: cloudWatch) != nil
     }
@@ -118,6 +118,6 @@ struct TargetTrackingPolicy: Sendable {
         at time: WallTime
     ) throws(ServiceFailure) {
         let policy = self
-        try self.alarms.replace(for: units, by: policy, &ids, in: &cloudWatch, at: time)
+        try self.alarms.replaceAll(for: units, by: policy, &ids, in: &cloudWatch, at: time)
     }
 }

@@ -6,7 +6,7 @@ import Primitives
 /// A table has at most one active archive, which exists while PITR is on or a task needs it. Only
 /// one job writes to an archive at a time, and nothing is pruned while a task needs it.
 struct ArchiveManager: Sendable {
-    enum Job {
+    enum MaintenanceJob {
         /// Makes the base copy that starts a recovery window.
         case initialCopy
         /// Reads the archive's state without changing it.
@@ -16,7 +16,7 @@ struct ArchiveManager: Sendable {
     }
 
     private struct JobState {
-        var job: (kind: Job, beganAt: WallTime)?
+        var job: (kind: MaintenanceJob, beganAt: WallTime)?
         var isStopped = false
         /// The start time of the last completed job.
         var inspectedAt = WallTime.zero
@@ -34,7 +34,7 @@ struct ArchiveManager: Sendable {
     init(_ records: [ArchiveRecord], unknown: [String]) {
         self.records = records
         for region in unknown {
-            self.reconcilers[region] = ArchiveReconciler(region: region, isUnknown: true)
+            self.reconcilers[region] = ArchiveReconciler(region: region, mayHaveUnknownArchives: true)
         }
     }
 
@@ -45,18 +45,18 @@ struct ArchiveManager: Sendable {
     }
 
     func activeArchive(of table: JSONValue, in region: String) -> ArchiveRecord? {
-        self.activeArchives(in: region).first { $0.tableID == table.text("TableId") }
+        self.activeArchives(in: region).first { $0.tableID == table.stringOrEmpty("TableId") }
     }
 
-    func job(of id: UInt64) -> Job? { self.jobStates[id]?.job?.kind }
+    func runningJob(of id: UInt64) -> MaintenanceJob? { self.jobStates[id]?.job?.kind }
 
-    func isApplied(_ record: ArchiveRecord) -> Bool {
-        self.reconcilers[record.region]?.isApplied(record) == true
+    func isEnabledOnNodes(_ record: ArchiveRecord) -> Bool {
+        self.reconcilers[record.region]?.isEnabledOnNodes(record) == true
     }
 
     /// Returns the reason why the nodes rejected an archive, if they did.
-    func rejection(of id: UInt64) -> String? {
-        self[id].flatMap { self.reconcilers[$0.region]?.rejection(of: id) }
+    func rejectionReason(of id: UInt64) -> String? {
+        self[id].flatMap { self.reconcilers[$0.region]?.rejectionReason(of: id) }
     }
 
     func lastError(of record: ArchiveRecord) -> String? {
@@ -72,7 +72,7 @@ struct ArchiveManager: Sendable {
     // MARK: Desired state
 
     /// Returns the ID of a table's archive, creating one with `id` if there is none.
-    mutating func open(for table: JSONValue, in region: String, or id: UInt64) -> UInt64 {
+    mutating func findOrCreateArchive(for table: JSONValue, in region: String, newID id: UInt64) -> UInt64 {
         if let known = self.activeArchive(of: table, in: region) { return known.id }
         self.records.append(ArchiveRecord(id: id, region: region, table: table))
         return id
@@ -82,14 +82,14 @@ struct ArchiveManager: Sendable {
     mutating func setRetention(_ id: UInt64, days: UInt64?, at now: WallTime) {
         self.updateRecord(id) { record in
             // A longer retention period does not bring back data that has already expired.
-            record.since = days == nil ? nil : record.window(at: now)?.lowerBound ?? record.since
-            record.days = days
+            record.since = days == nil ? nil : record.recoveryWindow(at: now)?.lowerBound ?? record.since
+            record.retentionDays = days
         }
         if self[id]?.since == nil { self.jobStates[id]?.dueAt = .zero }
     }
 
-    mutating func end(_ id: UInt64) {
-        self.updateRecord(id) { ($0.isEnded, $0.days, $0.since) = (true, nil, nil) }
+    mutating func endArchive(_ id: UInt64) {
+        self.updateRecord(id) { ($0.isEnded, $0.retentionDays, $0.since) = (true, nil, nil) }
     }
 
     /// Returns whether a job that started at or after `time` has finished, and requests one if not.
@@ -101,7 +101,7 @@ struct ArchiveManager: Sendable {
     }
 
     /// Continues an archive that the index had lost, unless its table has another one.
-    mutating func adopt(_ record: ArchiveRecord) -> Bool {
+    mutating func adoptRecoveredArchive(_ record: ArchiveRecord) -> Bool {
         guard record.isContinuous, !record.isEnded,
             self.activeArchive(of: record.table, in: record.region) == nil
         else { return false }
@@ -110,14 +110,14 @@ struct ArchiveManager: Sendable {
     }
 
     /// Lists a region's archives again, and switches off those that have no record.
-    mutating func recheck(_ region: String) {
-        self.reconcilers[region, default: ArchiveReconciler(region: region)].isUnknown = true
+    mutating func recheckRegion(_ region: String) {
+        self.reconcilers[region, default: ArchiveReconciler(region: region)].mayHaveUnknownArchives = true
     }
 
     /// Deletes the folder of a discarded archive once the nodes have stopped writing to it.
     mutating func discardOrphan(_ id: UInt64, in region: String) {
         guard self[id] == nil else { return }
-        self.reconcilers[region, default: ArchiveReconciler(region: region)].abandon(id)
+        self.reconcilers[region, default: ArchiveReconciler(region: region)].markOrphaned(id)
     }
 
     // MARK: Effects
@@ -133,13 +133,13 @@ struct ArchiveManager: Sendable {
         into effects: inout [BackupEffect]
     ) {
         for record in self.records
-        where !record.isContinuous && !needed.contains(record.id) && self.job(of: record.id) == nil
+        where !record.isContinuous && !needed.contains(record.id) && self.runningJob(of: record.id) == nil
         {
             self.records.removeAll { $0.id == record.id }
             self.jobStates[record.id] = nil
             let folder = settings.folder(archive: record.id, in: record.region)
             if settings.regions.contains(record.region) {
-                effects.append(.writeRecord(Backups.discarded, folder: folder))
+                effects.append(.writeRecord(BackupCoordinator.discarded, folder: folder))
                 self.discardOrphan(record.id, in: record.region)
             } else {
                 // The region has no nodes left to confirm that they have stopped writing.
@@ -155,7 +155,7 @@ struct ArchiveManager: Sendable {
         self.stopPruning(into: &effects)
         // Pruning has a separate concurrency limit, because it is slow and must not delay clients.
         var running = self.jobStates.values.compactMap { $0.job.map { $0.kind == .prune } }
-        var due: [(record: ArchiveRecord, job: Job, since: WallTime)] = []
+        var due: [(record: ArchiveRecord, job: MaintenanceJob, since: WallTime)] = []
         for record in self.records where record.isContinuous && !copied.contains(record.id) {
             guard let job = self.dueJob(of: record, isNeeded: needed.contains(record.id), at: now)
             else { continue }
@@ -166,8 +166,8 @@ struct ArchiveManager: Sendable {
         where running.count(where: { $0 == (job == .prune) }) < BackupLimits.jobsMax {
             running.append(job == .prune)
             self.jobStates[record.id, default: JobState()].job = (job, now)
-            var spec = record.jobSpec(job == .initialCopy ? "copy" : "tend", settings)
-            if job == .prune, let days = record.days {
+            var spec = record.makeJobSpec(kind: job == .initialCopy ? "copy" : "tend", settings: settings)
+            if job == .prune, let days = record.retentionDays {
                 spec["keptFor"] = .integer(days * BackupLimits.day)
                 spec["bytesMax"] = .integer(settings.bytesMax)
             }
@@ -178,17 +178,17 @@ struct ArchiveManager: Sendable {
     /// Stops pruning in unreachable regions, where it would wait for a copy and block restores.
     private mutating func stopPruning(into effects: inout [BackupEffect]) {
         for record in self.records
-        where self.job(of: record.id) == .prune && self.reconcilers[record.region]?.lastError != nil {
+        where self.runningJob(of: record.id) == .prune && self.reconcilers[record.region]?.lastError != nil {
             guard self.jobStates[record.id]?.isStopped == false else { continue }
             self.jobStates[record.id]?.isStopped = true
             effects.append(.stopJob(.archive(record.id)))
         }
     }
 
-    private func dueJob(of record: ArchiveRecord, isNeeded: Bool, at now: WallTime) -> Job? {
+    private func dueJob(of record: ArchiveRecord, isNeeded: Bool, at now: WallTime) -> MaintenanceJob? {
         let state = self.jobStates[record.id] ?? JobState()
         guard state.job == nil else { return nil }
-        let isReachable = self.isApplied(record) && self.reconcilers[record.region]?.lastError == nil
+        let isReachable = self.isEnabledOnNodes(record) && self.reconcilers[record.region]?.lastError == nil
         let isDue = now >= state.dueAt && isReachable
         guard record.since != nil else { return isDue ? .initialCopy : nil }
         if isDue, !isNeeded { return .prune }
@@ -210,7 +210,7 @@ struct ArchiveManager: Sendable {
         state.inspectedAt = job.beganAt
         guard let result = line?["result"], line?["failure"] == nil else {
             state.failures += 1
-            state.lastError = line?["failure"]?.text("message") ?? "its job exited without a result"
+            state.lastError = line?["failure"]?.stringOrEmpty("message") ?? "its job exited without a result"
             let pause = min(BackupLimits.retryDelay << min(state.failures, 10), BackupLimits.pruneInterval)
             if job.kind != .inspect { state.dueAt = now.after(pause) }
             guard state.failures == 1, record.isContinuous else { return nil }
@@ -233,7 +233,7 @@ struct ArchiveManager: Sendable {
 
     /// Handles a region's response and returns the findings that the caller must act on.
     mutating func handleResponse(_ response: JSONValue?, in region: String, at now: WallTime)
-        -> [ArchiveReconciler.Finding]
+        -> [ArchiveReconciler.ArchiveEvent]
     {
         let wanted = self.activeArchives(in: region)
         let findings = self.reconcilers[region]?.handleResponse(response, for: wanted, at: now) ?? []

@@ -7,7 +7,7 @@ import Primitives
 /// idempotent, so this state is not persisted.
 struct ArchiveReconciler: Sendable {
     /// A fact about an archive or its table, learned from a response.
-    enum Finding: Equatable {
+    enum ArchiveEvent: Equatable {
         case described(UInt64, JSONValue)
         case deleted(UInt64)
         /// The table exists, but the nodes no longer archive it.
@@ -43,24 +43,24 @@ struct ArchiveReconciler: Sendable {
     /// The folders to delete once their archives are disabled.
     private var orphans: [UInt64] = []
     /// Whether the nodes may have archives that have no record here.
-    var isUnknown: Bool
+    var mayHaveUnknownArchives: Bool
     private var listAt = WallTime.zero
     private var pausedUntil = WallTime.zero
     /// The reason why the last request failed.
     private(set) var lastError: String?
 
-    init(region: String, isUnknown: Bool = false) {
+    init(region: String, mayHaveUnknownArchives: Bool = false) {
         self.region = region
-        self.isUnknown = isUnknown
+        self.mayHaveUnknownArchives = mayHaveUnknownArchives
     }
 
-    func isApplied(_ record: ArchiveRecord) -> Bool {
+    func isEnabledOnNodes(_ record: ArchiveRecord) -> Bool {
         self.states[record.id]?.appliedIsContinuous == record.isContinuous
     }
 
-    func rejection(of id: UInt64) -> String? { self.states[id]?.rejection }
+    func rejectionReason(of id: UInt64) -> String? { self.states[id]?.rejection }
 
-    mutating func abandon(_ id: UInt64) {
+    mutating func markOrphaned(_ id: UInt64) {
         self.states[id] = nil
         guard !self.orphans.contains(id) else { return }
         self.orphans.append(id)
@@ -76,26 +76,26 @@ struct ArchiveReconciler: Sendable {
                 self.inFlightRequest = .describe(record.id)
                 return BackupNodeRequest(describing: record.name, in: self.region)
             }
-            guard !self.isApplied(record), now >= state.retryAt else { continue }
+            guard !self.isEnabledOnNodes(record), now >= state.retryAt else { continue }
             self.inFlightRequest = .enable(record.id, isContinuous: record.isContinuous)
-            let body = record.table.selecting("TableName TableId").adding([
+            let body = record.table.selectingMembers("TableName TableId").addingMembers([
                 "Archive": .integer(record.id), "IsContinuous": .bool(record.isContinuous),
             ])
             return BackupNodeRequest("OrderArchive", body, in: self.region)
         }
         while let entry = self.unwanted.popLast() {
-            guard !wanted.contains(where: { $0.tableID == entry.text("TableId") }) else { continue }
+            guard !wanted.contains(where: { $0.tableID == entry.stringOrEmpty("TableId") }) else { continue }
             self.inFlightRequest = .disable
-            return BackupNodeRequest("OrderArchive", entry.selecting("TableName TableId"), in: self.region)
+            return BackupNodeRequest("OrderArchive", entry.selectingMembers("TableName TableId"), in: self.region)
         }
-        let isWatched = self.isUnknown || !wanted.isEmpty || !self.orphans.isEmpty
+        let isWatched = self.mayHaveUnknownArchives || !wanted.isEmpty || !self.orphans.isEmpty
         guard isWatched, now >= self.listAt else { return nil }
         self.inFlightRequest = .list
         return BackupNodeRequest("ListArchives", [:], in: self.region)
     }
 
     mutating func handleResponse(_ response: JSONValue?, for wanted: [ArchiveRecord], at now: WallTime)
-        -> [Finding]
+        -> [ArchiveEvent]
     {
         guard let task = self.inFlightRequest.take() else { return [] }
         guard let response, [nil, "ResourceNotFoundException"].contains(response.errorName) else {
@@ -112,7 +112,7 @@ struct ArchiveReconciler: Sendable {
         self.lastError = nil
         switch task {
         case .disable: return []
-        case .list: return self.reconcile(list: response.elements("Archives"), for: wanted, at: now)
+        case .list: return self.reconcile(list: response.arrayOrEmpty("Archives"), for: wanted, at: now)
         case .enable(let id, let isContinuous):
             guard wanted.contains(where: { $0.id == id }) else { return [] }
             if response.errorName == nil {
@@ -125,7 +125,7 @@ struct ArchiveReconciler: Sendable {
         case .describe(let id):
             self.states[id]?.isDescriptionDue = false
             guard let record = wanted.first(where: { $0.id == id }) else { return [] }
-            guard let table = response["Table"], table.text("TableId") == record.tableID else {
+            guard let table = response["Table"], table.stringOrEmpty("TableId") == record.tableID else {
                 return [.deleted(id)]
             }
             guard table["TableStatus"] != "DELETING" else { return [] }
@@ -142,7 +142,7 @@ struct ArchiveReconciler: Sendable {
     }
 
     private mutating func reconcile(list: [JSONValue], for wanted: [ArchiveRecord], at now: WallTime)
-        -> [Finding]
+        -> [ArchiveEvent]
     {
         self.listAt = now.after(BackupLimits.retryDelay)
         var listed: [UInt64: JSONValue] = [:]
@@ -164,7 +164,7 @@ struct ArchiveReconciler: Sendable {
         }
         let ids = Set(wanted.map(\.id))
         self.unwanted = list.filter { !ids.contains($0["Archive"]?.uint64 ?? 0) }
-        self.isUnknown = !self.unwanted.isEmpty
+        self.mayHaveUnknownArchives = !self.unwanted.isEmpty
         defer { self.orphans.removeAll { listed[$0] == nil } }
         return self.orphans.filter { listed[$0] == nil }.map { .abandoned($0) }
     }

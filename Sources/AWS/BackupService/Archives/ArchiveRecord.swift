@@ -8,7 +8,7 @@ struct ArchiveRecord: Equatable, Sendable {
     /// The latest DescribeTable result.
     var table: JSONValue
     /// The PITR retention period in days, or nil if PITR is off.
-    var days: UInt64?
+    var retentionDays: UInt64?
     /// The earliest possible start of the window, or nil until the first base copy exists.
     var since: WallTime?
     /// The last job's result: `earliest`, `latest`, `bytes`, `copies` and `limitedBy`.
@@ -16,13 +16,13 @@ struct ArchiveRecord: Equatable, Sendable {
     /// Whether the nodes have stopped writing to the archive, which remains for its readers.
     var isEnded = false
 
-    var name: String { self.table.text("TableName") }
-    var tableID: String { self.table.text("TableId") }
-    var isContinuous: Bool { self.days != nil }
+    var name: String { self.table.stringOrEmpty("TableName") }
+    var tableID: String { self.table.stringOrEmpty("TableId") }
+    var isContinuous: Bool { self.retentionDays != nil }
 
     /// Returns the known range of restore times, in whole milliseconds as reported to clients.
-    func window(at now: WallTime) -> ClosedRange<WallTime>? {
-        guard let days = self.days, let since = self.since,
+    func recoveryWindow(at now: WallTime) -> ClosedRange<WallTime>? {
+        guard let days = self.retentionDays, let since = self.since,
             let first = self.inspection["earliest"]?.time
         else { return nil }
         let unit = Nanoseconds.milliseconds(1)
@@ -33,7 +33,7 @@ struct ArchiveRecord: Equatable, Sendable {
     }
 
     /// Returns the members of a job specification that identify this archive.
-    func jobSpec(_ kind: String, _ settings: BackupSettings) -> JSONValue {
+    func makeJobSpec(kind: String, settings: BackupSettings) -> JSONValue {
         [
             "kind": .string(kind), "region": .string(self.region), "table": .string(self.name),
             "tableId": .string(self.tableID), "archive": .integer(self.id),
@@ -46,7 +46,7 @@ extension ArchiveRecord {
     var saved: JSONValue {
         [
             "id": .integer(self.id), "region": .string(self.region), "table": self.table,
-            "days": .count(self.days), "since": .nanoseconds(self.since), "survey": self.inspection,
+            "days": .integerOrNull(self.retentionDays), "since": .nanoseconds(self.since), "survey": self.inspection,
             "isEnded": .bool(self.isEnded),
         ]
     }
@@ -56,8 +56,8 @@ extension ArchiveRecord {
         guard let id = saved["id"]?.uint64, let table = saved["table"],
             saved["days"] == JSONValue.null || saved["days"]?.uint64 != nil
         else { return nil }
-        self.init(id: id, region: saved.text("region"), table: table)
-        self.days = saved["days"]?.uint64.map { min($0, BackupLimits.recoveryDays) }
+        self.init(id: id, region: saved.stringOrEmpty("region"), table: table)
+        self.retentionDays = saved["days"]?.uint64.map { min($0, BackupLimits.recoveryDays) }
         self.since = saved["since"]?.time
         self.inspection = saved["survey"] ?? [:]
         self.isEnded = saved["isEnded"] == true

@@ -93,14 +93,14 @@ public struct BackupCall: Sendable {
 
     /// The description of a table of the call's region; nil when there is none.
     func describeTable(_ name: String) throws(BackupCallStep) -> JSONValue? {
-        let query = BackupNodeRequest(describing: ARN.table(name), in: self.region)
+        let query = BackupNodeRequest(describing: ARN.tableName(from: name), in: self.region)
         guard let response = try self.nodeResponse(to: query) else { throw .regionUnavailable(self.region) }
         return response["Table"]
     }
 
-    /// Returns the table that `TableName` names; a table being restored counts as missing.
-    func namedTable() throws(BackupCallStep) -> JSONValue {
-        let name = ARN.table(self.input.text("TableName"))
+    /// Returns the table that `InternedTable` names; a table being restored counts as missing.
+    func requireTable() throws(BackupCallStep) -> JSONValue {
+        let name = ARN.tableName(from: self.input.stringOrEmpty("TableName"))
         guard let table = try self.describeTable(name), table["RestoreSummary"] == nil else {
             throw .tableNotFound(name)
         }
@@ -108,7 +108,7 @@ public struct BackupCall: Sendable {
     }
 
     /// Throws `.wait` unless the response timeout has expired.
-    func wait(at now: WallTime) throws(BackupCallStep) {
+    func waitUnlessTimedOut(at now: WallTime) throws(BackupCallStep) {
         if now < self.beganAt.after(BackupLimits.responseTimeout) { throw .wait }
     }
 }

@@ -20,12 +20,12 @@ struct RestoredTableDefinition {
 
     /// Returns the provisioned throughput of a table or index.
     static func provisionedThroughput(of holder: JSONValue) -> JSONValue? {
-        holder.nonNull("ProvisionedThroughput")?.selecting("ReadCapacityUnits WriteCapacityUnits")
+        holder.nonNullMember("ProvisionedThroughput")?.selectingMembers("ReadCapacityUnits WriteCapacityUnits")
     }
 
-    func indexes(_ kind: String) -> [JSONValue] {
-        self.table.elements(kind + "Indexes").filter { $0["IndexStatus"] != "DELETING" }.map {
-            var index = $0.selecting(
+    func indexes(ofKind kind: String) -> [JSONValue] {
+        self.table.arrayOrEmpty(kind + "Indexes").filter { $0["IndexStatus"] != "DELETING" }.map {
+            var index = $0.selectingMembers(
                 "IndexName KeySchema Projection OnDemandThroughput " + Self.vectorMembers
             )
             index["ProvisionedThroughput"] = Self.provisionedThroughput(of: $0)
@@ -37,11 +37,11 @@ struct RestoredTableDefinition {
     func createTableInput(for request: JSONValue) throws(BackupCallStep) -> JSONValue {
         let mode = request["BillingModeOverride"]?.string ?? self.billingMode
         var creation: JSONValue = [
-            "TableName": .string(request.text("TargetTableName")), "BillingMode": .string(mode),
-            "KeySchema": .array(self.table.elements("KeySchema")),
+            "TableName": .string(request.stringOrEmpty("TargetTableName")), "BillingMode": .string(mode),
+            "KeySchema": .array(self.table.arrayOrEmpty("KeySchema")),
         ]
-        let units = request.nonNull("ProvisionedThroughputOverride")
-        let maxima = request.nonNull("OnDemandThroughputOverride")
+        let units = request.nonNullMember("ProvisionedThroughputOverride")
+        let maxima = request.nonNullMember("OnDemandThroughputOverride")
         if mode == "PROVISIONED" {
             guard units != nil || self.billingMode == mode else {
                 throw .invalidRequest(
@@ -49,7 +49,7 @@ struct RestoredTableDefinition {
                         + "PROVISIONED"
                 )
             }
-            for name in Self.maxima where maxima?.nonNull(name) != nil {
+            for name in Self.maxima where maxima?.nonNullMember(name) != nil {
                 throw .invalidRequest(
                     "Cannot override \(name) for OnDemandThroughput unless BillingModeOverride is "
                         + "PAY_PER_REQUEST"
@@ -62,34 +62,34 @@ struct RestoredTableDefinition {
                 maxima ?? self.table["OnDemandThroughput"]
             )
         }
-        var keys = creation.elements("KeySchema")
+        var keys = creation.arrayOrEmpty("KeySchema")
         for kind in Self.indexKinds {
-            let indexes = try self.indexes(kind, for: request, mode)
+            let indexes = try self.restoredIndexes(ofKind: kind, for: request, billingMode: mode)
             if !indexes.isEmpty { creation[kind + "Indexes"] = .array(indexes) }
-            keys += indexes.flatMap { $0.elements("KeySchema") + $0.elements("SearchSchema") }
+            keys += indexes.flatMap { $0.arrayOrEmpty("KeySchema") + $0.arrayOrEmpty("SearchSchema") }
         }
         creation["AttributeDefinitions"] = .array(
-            self.table.elements("AttributeDefinitions").filter { attribute in
+            self.table.arrayOrEmpty("AttributeDefinitions").filter { attribute in
                 keys.contains { $0["AttributeName"] == attribute["AttributeName"] }
             }
         )
         let key = self.table["SSEDescription"]?["KMSMasterKeyArn"]
         creation["SSESpecification"] =
-            request.nonNull("SSESpecificationOverride")
+            request.nonNullMember("SSESpecificationOverride")
             ?? key.map { ["Enabled": true, "SSEType": "KMS", "KMSMasterKeyId": $0] }
         return creation
     }
 
-    private func indexes(_ kind: String, for request: JSONValue, _ mode: String) throws(BackupCallStep)
+    private func restoredIndexes(ofKind kind: String, for request: JSONValue, billingMode mode: String) throws(BackupCallStep)
         -> [JSONValue]
     {
-        let known = self.indexes(kind)
+        let known = self.indexes(ofKind: kind)
         let overrides = request[kind + "IndexOverride"]?.array
         var indexes: [JSONValue] = []
         for wanted in overrides ?? known {
-            let name = wanted.text("IndexName")
+            let name = wanted.stringOrEmpty("IndexName")
             let alike = known.filter { Self.indexSignature(of: $0) == Self.indexSignature(of: wanted) }
-            guard let source = alike.first(where: { $0.text("IndexName") == name }) ?? alike.first
+            guard let source = alike.first(where: { $0.stringOrEmpty("IndexName") == name }) ?? alike.first
             else {
                 let noun = kind == "Vector" ? "vector" : "secondary"
                 throw .invalidRequest(
@@ -97,7 +97,7 @@ struct RestoredTableDefinition {
                         + "table and cannot be created during the restore operation"
                 )
             }
-            var index = wanted.selecting(
+            var index = wanted.selectingMembers(
                 "IndexName KeySchema Projection WarmThroughput " + Self.vectorMembers
             )
             let units = overrides == nil ? nil : Self.provisionedThroughput(of: wanted)
@@ -115,7 +115,7 @@ struct RestoredTableDefinition {
             } else if kind == "GlobalSecondary" {
                 if units != nil { throw Self.throughputOverrideError(request, " for index \(name)") }
                 index["OnDemandThroughput"] = try Self.onDemandThroughput(
-                    wanted.nonNull("OnDemandThroughput") ?? source["OnDemandThroughput"]
+                    wanted.nonNullMember("OnDemandThroughput") ?? source["OnDemandThroughput"]
                 )
             }
             indexes.append(index)
@@ -126,21 +126,21 @@ struct RestoredTableDefinition {
     /// Returns the index properties that a restore must preserve, which exclude the name.
     private static func indexSignature(of index: JSONValue) -> JSONValue {
         let projection = index["Projection"] ?? [:]
-        let names = projection.elements("NonKeyAttributes").compactMap(\.string).sorted()
-        let searched = index.elements("SearchSchema").map {
-            $0.text("SearchSchemaElementType") + " " + $0.text("AttributeName")
+        let names = projection.arrayOrEmpty("NonKeyAttributes").compactMap(\.string).sorted()
+        let searched = index.arrayOrEmpty("SearchSchema").map {
+            $0.stringOrEmpty("SearchSchemaElementType") + " " + $0.stringOrEmpty("AttributeName")
         }
         return [
             index["VectorAttribute"]?["AttributeName"] ?? .null, index["Dimensions"] ?? .null,
             index["DistanceFunction"] ?? .null, .array(searched.sorted().map { .string($0) }),
-            .array(index.elements("KeySchema").map { $0.selecting("AttributeName KeyType") }),
-            .string(projection.text("ProjectionType")), .array(names.map { .string($0) }),
+            .array(index.arrayOrEmpty("KeySchema").map { $0.selectingMembers("AttributeName KeyType") }),
+            .string(projection.stringOrEmpty("ProjectionType")), .array(names.map { .string($0) }),
         ]
     }
 
     private static func throughputOverrideError(_ request: JSONValue, _ suffix: String) -> BackupCallStep {
         .invalidRequest(
-            request.nonNull("BillingModeOverride") == nil
+            request.nonNullMember("BillingModeOverride") == nil
                 ? "Cannot override ProvisionedThroughput unless BillingMode is PROVISIONED" + suffix
                 : "Cannot override ProvisionedThroughput if BillingMode is overridden to "
                     + "PAY_PER_REQUEST" + suffix
@@ -151,7 +151,7 @@ struct RestoredTableDefinition {
     private static func onDemandThroughput(_ given: JSONValue?) throws(BackupCallStep) -> JSONValue? {
         var maxima: JSONValue = [:]
         for name in Self.maxima {
-            guard let value = given?.nonNull(name), value != -1 else { continue }
+            guard let value = given?.nonNullMember(name), value != -1 else { continue }
             guard value.int ?? 1 > 0 else {
                 throw .invalidRequest("Requested \(name) for OnDemandThroughput is outside of valid range")
             }

@@ -16,7 +16,7 @@ struct BackupTask: Equatable, Sendable {
     /// The table ID, or nil until the nodes have created the new table.
     var tableID: String?
     /// The BeginLoad request body, if the task creates a table.
-    var creation: JSONValue?
+    var createTableInput: JSONValue?
     /// The job specification without folders and target; its `source` includes the region.
     var spec: JSONValue = [:]
     /// The archive or backup that the task uses and protects from deletion.
@@ -40,14 +40,14 @@ struct BackupTask: Equatable, Sendable {
 
     var startedAt: WallTime { WallTime(nanoseconds: self.id &* 1_000) }
     var isEnded: Bool { self.endedAt != nil }
-    var isCreatingTable: Bool { self.creation != nil && self.tableID == nil && !self.isEnded }
+    var isCreatingTable: Bool { self.createTableInput != nil && self.tableID == nil && !self.isEnded }
 
     /// The reason for failure, including one reported by a job that ran to completion.
     var failureReason: JSONValue? {
-        guard let result = self.result, let code = result.nonNull("FailureCode") else {
+        guard let result = self.result, let code = result.nonNullMember("FailureCode") else {
             return self.failure
         }
-        return ["code": code, "message": .string(result.text("FailureMessage"))]
+        return ["code": code, "message": .string(result.stringOrEmpty("FailureMessage"))]
     }
 
     /// The cluster event to log when the task ends.
@@ -60,7 +60,7 @@ struct BackupTask: Equatable, Sendable {
             }
         guard let reason = self.failureReason else { return subject + " is done" }
         if self.isCancelled { return subject + " is cancelled" }
-        return "\(subject) has failed: \(reason.text("code")): \(reason.text("message"))"
+        return "\(subject) has failed: \(reason.stringOrEmpty("code")): \(reason.stringOrEmpty("message"))"
     }
 }
 
@@ -69,9 +69,9 @@ extension BackupTask {
         [
             "id": .integer(self.id), "kind": .string(self.kind.rawValue),
             "region": .string(self.region), "table": .string(self.table), "arn": .string(self.arn),
-            "tableId": .text(self.tableID), "creation": self.creation ?? .null, "order": self.spec,
-            "archive": .count(self.archive), "backup": .count(self.backup),
-            "origin": .text(self.origin), "description": self.description,
+            "tableId": .stringOrNull(self.tableID), "creation": self.createTableInput ?? .null, "order": self.spec,
+            "archive": .integerOrNull(self.archive), "backup": .integerOrNull(self.backup),
+            "origin": .stringOrNull(self.origin), "description": self.description,
             "fingerprint": .integer(self.fingerprint), "attempts": .integer(self.attempts),
             "isCancelled": .bool(self.isCancelled), "endedAt": .nanoseconds(self.endedAt),
             "result": self.result ?? .null, "failure": self.failure ?? .null,
@@ -80,18 +80,18 @@ extension BackupTask {
     }
 
     init?(saved: JSONValue) {
-        guard let id = saved["id"]?.uint64, let kind = Kind(rawValue: saved.text("kind")) else {
+        guard let id = saved["id"]?.uint64, let kind = Kind(rawValue: saved.stringOrEmpty("kind")) else {
             return nil
         }
         self.init(
             id: id,
             kind: kind,
-            region: saved.text("region"),
-            table: saved.text("table"),
-            arn: saved.text("arn")
+            region: saved.stringOrEmpty("region"),
+            table: saved.stringOrEmpty("table"),
+            arn: saved.stringOrEmpty("arn")
         )
         self.tableID = saved["tableId"]?.string
-        self.creation = saved.nonNull("creation")
+        self.createTableInput = saved.nonNullMember("creation")
         self.spec = saved["order"] ?? [:]
         // An untrusted snapshot must not control where a job reads and writes.
         guard self.spec["folder"] == nil, self.spec["source"]?["folder"] == nil else {
@@ -105,8 +105,8 @@ extension BackupTask {
         self.attempts = saved["attempts"]?.uint64 ?? 0
         self.isCancelled = saved["isCancelled"] == true
         self.endedAt = saved["endedAt"]?.time
-        self.result = saved.nonNull("result")
-        self.failure = saved.nonNull("failure")
+        self.result = saved.nonNullMember("result")
+        self.failure = saved.nonNullMember("failure")
         self.isAbandoning = saved["isAbandoning"] == true
     }
 }

@@ -67,11 +67,11 @@ struct BackupTaskQueue: Sendable {
 
     mutating func update(progress: JSONValue, of id: UInt64) { self.runStates[id]?.progress = progress }
 
-    private mutating func end(_ id: UInt64, _ line: JSONValue, at now: WallTime) {
+    private mutating func endTask(_ id: UInt64, outcome line: JSONValue, at now: WallTime) {
         self.updateTask(id) { task in
             (task.endedAt, task.result) = (now, line["result"])
-            task.failure = line["failure"]?.selecting("code message")
-            task.isAbandoning = task.failure != nil && task.creation != nil && task.tableID != nil
+            task.failure = line["failure"]?.selectingMembers("code message")
+            task.isAbandoning = task.failure != nil && task.createTableInput != nil && task.tableID != nil
             // A cancellation that came too late has changed nothing.
             if task.failureReason == nil { task.isCancelled = false }
         }
@@ -79,8 +79,8 @@ struct BackupTaskQueue: Sendable {
         if let task = self[id] { self.ended.append(task) }
     }
 
-    private mutating func fail(_ id: UInt64, code: String, message: String, at now: WallTime) {
-        self.end(id, ["failure": ["code": .string(code), "message": .string(message)]], at: now)
+    private mutating func failTask(_ id: UInt64, code: String, message: String, at now: WallTime) {
+        self.endTask(id, outcome: ["failure": ["code": .string(code), "message": .string(message)]], at: now)
     }
 
     // MARK: Effects
@@ -130,18 +130,18 @@ struct BackupTaskQueue: Sendable {
         let isTableDeleted = task.spec["isOfDeleted"] == true
         if !settings.regions.contains(task.region), !isTableDeleted {
             let message = "\(task.region) has left the cluster"
-            if !task.isEnded { self.fail(task.id, code: "RegionGone", message: message, at: now) }
+            if !task.isEnded { self.failTask(task.id, code: "RegionGone", message: message, at: now) }
             self.updateTask(task.id) { $0.isAbandoning = false }
         } else if task.isEnded {
             return false
         } else if task.isCancelled {
-            self.fail(task.id, code: "RequestCancelled", message: "The request was cancelled", at: now)
+            self.failTask(task.id, code: "RequestCancelled", message: "The request was cancelled", at: now)
         } else if let id = task.archive,
             archives[id].map({ $0.isEnded && task.kind == .backup && !isTableDeleted }) ?? true
         {
-            self.fail(task.id, code: "TableNotFoundException", message: "Table not found: \(task.table)", at: now)
-        } else if task.kind == .backup, let text = task.archive.flatMap(archives.rejection) {
-            self.fail(task.id, code: "ValidationException", message: text, at: now)
+            self.failTask(task.id, code: "TableNotFoundException", message: "Table not found: \(task.table)", at: now)
+        } else if task.kind == .backup, let text = task.archive.flatMap(archives.rejectionReason) {
+            self.failTask(task.id, code: "ValidationException", message: text, at: now)
         } else {
             return false
         }
@@ -149,12 +149,12 @@ struct BackupTaskQueue: Sendable {
     }
 
     static func nodeRequest(for task: BackupTask) -> BackupNodeRequest? {
-        if task.isCreatingTable, let body = task.creation {
+        if task.isCreatingTable, let body = task.createTableInput {
             return BackupNodeRequest("BeginLoad", body, in: task.region)
         }
         guard task.isAbandoning else { return nil }
         let body: JSONValue = [
-            "TableName": .string(task.table), "TableId": .text(task.tableID), "IsAbandoned": true,
+            "TableName": .string(task.table), "TableId": .stringOrNull(task.tableID), "IsAbandoned": true,
         ]
         return BackupNodeRequest("EndLoad", body, in: task.region)
     }
@@ -165,9 +165,9 @@ struct BackupTaskQueue: Sendable {
         let alike = running.filter { ($0.kind == .backup) == (task.kind == .backup) }
         guard alike.count < BackupLimits.jobsMax else { return false }
         guard let record = task.archive.flatMap({ archives[$0] }) else { return true }
-        guard task.kind == .backup else { return archives.job(of: record.id) != .prune }
-        return archives.job(of: record.id) == nil && !alike.contains { $0.archive == record.id }
-            && (record.isEnded || archives.isApplied(record))
+        guard task.kind == .backup else { return archives.runningJob(of: record.id) != .prune }
+        return archives.runningJob(of: record.id) == nil && !alike.contains { $0.archive == record.id }
+            && (record.isEnded || archives.isEnabledOnNodes(record))
     }
 
     private static func jobSpec(of task: BackupTask, _ archives: ArchiveManager, _ settings: BackupSettings)
@@ -177,17 +177,17 @@ struct BackupTaskQueue: Sendable {
         let record = task.archive.flatMap { archives[$0] }
         if task.kind == .backup, let record {
             spec["into"] = .string(settings.folder(backup: task.id, in: task.region))
-            return record.jobSpec("copy", settings).adding(spec)
+            return record.makeJobSpec(kind: "copy", settings: settings).addingMembers(spec)
         }
         spec["kind"] = .string(task.kind.rawValue)
         if task.kind != .export {
             spec["target"] = [
                 "region": .string(task.region), "table": .string(task.table),
-                "tableId": .text(task.tableID),
+                "tableId": .stringOrNull(task.tableID),
             ]
         }
         guard var source = spec["source"] else { return spec }
-        let region = source.text("region")
+        let region = source.stringOrEmpty("region")
         if let record {
             source["folder"] = .string(settings.folder(archive: record.id, in: region))
             source["archive"] = .integer(record.id)
@@ -199,11 +199,11 @@ struct BackupTaskQueue: Sendable {
     }
 
     /// Handles the response to a task's node request, or the last output line of its job.
-    mutating func finish(_ id: UInt64, _ response: JSONValue?, at now: WallTime) {
+    mutating func handleCompletion(of id: UInt64, outcome response: JSONValue?, at now: WallTime) {
         guard let task = self[id], let state = self.runStates[id] else { return }
         self.runStates[id]?.isAwaitingResponse = false
         self.runStates[id]?.isRunning = false
-        if state.isRunning { return self.finish(job: task, response, state, at: now) }
+        if state.isRunning { return self.handleJobExit(of: task, output: response, state: state, at: now) }
         guard state.isAwaitingResponse else { return }
         guard let response, response.errorName != "ThrottlingException" else {
             self.runStates[id]?.dueAt = now.after(BackupLimits.retryDelay)
@@ -214,11 +214,11 @@ struct BackupTaskQueue: Sendable {
         } else if let table = response["TableDescription"]?["TableId"]?.string {
             self.updateTask(id) { $0.tableID = table }
         } else {
-            self.fail(id, code: response.errorName ?? "InternalServerError", message: response.errorText, at: now)
+            self.failTask(id, code: response.errorName ?? "InternalServerError", message: response.errorText, at: now)
         }
     }
 
-    private mutating func finish(job task: BackupTask, _ line: JSONValue?, _ state: RunState, at now: WallTime)
+    private mutating func handleJobExit(of task: BackupTask, output line: JSONValue?, state: RunState, at now: WallTime)
     {
         let noResult: JSONValue = [
             "code": "InternalServerError", "message": "its job exited without a result",
@@ -237,7 +237,7 @@ struct BackupTaskQueue: Sendable {
             isIrreplaceable
             ? isTransient || isFileError : isTransient && state.failures + 1 < failuresMax
         guard shouldRetry else {
-            return self.end(task.id, line, at: now)
+            return self.endTask(task.id, outcome: line, at: now)
         }
         self.runStates[task.id]?.failures += 1
         self.runStates[task.id]?.dueAt = now.after(BackupLimits.retryDelay << UInt64(min(state.failures, 6)))

@@ -5,22 +5,22 @@ import Primitives
 /// The operations that read alarms.
 extension AlarmRegistry {
     /// `DescribeAlarms`.
-    func describe(_ input: CloudWatchInput) throws(ServiceFailure) -> JSONValue {
-        var names = Set(try input.texts("AlarmNames", limit: 100))
-        let prefix = try input.text("AlarmNamePrefix")
+    func describeAlarms(_ input: CloudWatchInput) throws(ServiceFailure) -> JSONValue {
+        var names = Set(try input.readStrings("AlarmNames", limit: 100))
+        let prefix = try input.readString("AlarmNamePrefix")
         guard names.isEmpty || prefix == nil else {
-            throw .validation("AlarmNames and AlarmNamePrefix are mutually exclusive.")
+            throw .validationError("AlarmNames and AlarmNamePrefix are mutually exclusive.")
         }
-        var types = try input.alarmTypes()
+        var types = try input.readAlarmTypes()
         let (parent, child) = (
-            try input.text("ChildrenOfAlarmName"), try input.text("ParentsOfAlarmName")
+            try input.readString("ChildrenOfAlarmName"), try input.readString("ParentsOfAlarmName")
         )
         if let parent { names = Set(self[parent]?.definition.rule?.children ?? []) }
         if let child { names = Set(self.parents(of: child)) }
         let filtersByRelation = parent != nil || child != nil
         if filtersByRelation { types = ["MetricAlarm", "CompositeAlarm"] }
-        let state = try input.choice("StateValue", AlarmState.self)
-        let action = try input.text("ActionPrefix", 1...1_024)
+        let state = try input.readEnum("StateValue", as: AlarmState.self)
+        let action = try input.readString("ActionPrefix", length: 1...1_024)
         let found = self.all.filter { alarm in
             let name = alarm.definition.name
             guard name.hasPrefix(prefix ?? ""), types.contains(alarm.definition.type),
@@ -32,8 +32,8 @@ extension AlarmRegistry {
                 $0.hasPrefix(action)
             }
         }
-        let limit = try input.count("MaxRecords", limit: 100) ?? max(50, names.count)
-        let page = try input.page(of: found, size: limit) { $0.definition.name }
+        let limit = try input.readPositiveInt("MaxRecords", limit: 100) ?? max(50, names.count)
+        let page = try input.paginate(found, size: limit) { $0.definition.name }
         let alarms = page.entries
         var output: JSONValue = [
             "MetricAlarms": .array(alarms.filter { $0.definition.rule == nil }.map(\.json)),
@@ -44,9 +44,9 @@ extension AlarmRegistry {
     }
 
     /// `DescribeAlarmsForMetric`.
-    func describeForMetric(_ input: CloudWatchInput) throws(ServiceFailure) -> JSONValue {
-        let (metric, statistic) = (try input.metric(), try input.alarmStatistic())
-        let (period, unit) = (try input.count("Period"), try input.unit())
+    func describeAlarmsForMetric(_ input: CloudWatchInput) throws(ServiceFailure) -> JSONValue {
+        let (metric, statistic) = (try input.readMetric(), try input.readAlarmStatistic())
+        let (period, unit) = (try input.readPositiveInt("Period"), try input.readUnit())
         let found = self.all.filter { alarm in
             guard let stat = alarm.definition.stat, stat.metric == metric else { return false }
             return (statistic == nil || statistic == stat.statistic)
@@ -58,11 +58,11 @@ extension AlarmRegistry {
 
 extension AlarmHistory {
     /// `DescribeAlarmHistory`.
-    func describe(_ input: CloudWatchInput) throws(ServiceFailure) -> JSONValue {
-        let name = try input.text("AlarmName")
-        let types = try input.alarmTypes()
-        let kind = try input.choice("HistoryItemType", Kind.self)
-        let (from, to) = (try input.time("StartDate") ?? 0, try input.time("EndDate") ?? .infinity)
+    func describeAlarmHistory(_ input: CloudWatchInput) throws(ServiceFailure) -> JSONValue {
+        let name = try input.readString("AlarmName")
+        let types = try input.readAlarmTypes()
+        let kind = try input.readEnum("HistoryItemType", as: Kind.self)
+        let (from, to) = (try input.readTime("StartDate") ?? 0, try input.readTime("EndDate") ?? .infinity)
         let isAscending = try input.isAscending()
         var found = self.items.filter { item in
             let seconds = Double(item.at.nanoseconds / 1_000_000) / 1_000
@@ -72,12 +72,12 @@ extension AlarmHistory {
             return (name == nil || name == item.alarm) && (kind == nil || kind == item.kind)
         }
         if !isAscending { found.reverse() }
-        let limit = try input.count("MaxRecords", limit: 100) ?? 100
-        let page = try input.page(of: found, size: limit) { isAscending ? $0.number : -$0.number }
-        return page.json("AlarmHistoryItems") { item in
+        let limit = try input.readPositiveInt("MaxRecords", limit: 100) ?? 100
+        let page = try input.paginate(found, size: limit) { isAscending ? $0.number : -$0.number }
+        return page.renderResponse("AlarmHistoryItems") { item in
             [
                 "AlarmName": .string(item.alarm), "AlarmType": .string(item.alarmType),
-                "Timestamp": .seconds(item.at), "HistoryItemType": .string(item.kind.rawValue),
+                "Timestamp": .epochSeconds(item.at), "HistoryItemType": .string(item.kind.rawValue),
                 "HistorySummary": .string(item.summary), "HistoryData": item.data.embedded,
             ]
         }
@@ -86,8 +86,8 @@ extension AlarmHistory {
 
 extension CloudWatchInput {
     /// Returns the requested alarm types, which by default exclude composite alarms.
-    fileprivate func alarmTypes() throws(ServiceFailure) -> [String] {
-        let types = try self.choices(
+    fileprivate func readAlarmTypes() throws(ServiceFailure) -> [String] {
+        let types = try self.readEnums(
             "AlarmTypes",
             of: ["CompositeAlarm", "MetricAlarm", "LogAlarm"]
         )

@@ -17,32 +17,32 @@ extension AlarmDefinition {
     }
 
     init(_ input: CloudWatchInput, isComposite: Bool) throws(ServiceFailure) {
-        for (member, feature) in Self.unsupportedMembers where input.has(member) {
-            throw .validation("Atoll has no \(feature): leave out \(member).")
+        for (member, feature) in Self.unsupportedMembers where input.hasMember(member) {
+            throw .validationError("Atoll has no \(feature): leave out \(member).")
         }
-        let name = try input.requiredText("AlarmName")
+        let name = try input.requireString("AlarmName")
         self.init(name: name, source: isComposite ? try Self.parseRule(input) : try Self.parseSource(input))
-        self.description = try input.text("AlarmDescription", 0...1_024)
-        self.actionsEnabled = try input.flag("ActionsEnabled") ?? true
-        self.okActions = try input.texts("OKActions", limit: 5, 1...1_024)
-        self.alarmActions = try input.texts("AlarmActions", limit: 5, 1...1_024)
-        self.insufficientDataActions = try input.texts(
+        self.description = try input.readString("AlarmDescription", length: 0...1_024)
+        self.actionsEnabled = try input.readBool("ActionsEnabled") ?? true
+        self.okActions = try input.readStrings("OKActions", limit: 5, 1...1_024)
+        self.alarmActions = try input.readStrings("AlarmActions", limit: 5, 1...1_024)
+        self.insufficientDataActions = try input.readStrings(
             "InsufficientDataActions",
             limit: 5,
             1...1_024
         )
         guard !isComposite else { return }
-        if try input.structure("EvaluationWindow")?.has("WallClockWindow") == true {
-            throw .validation("Atoll has only sliding windows: leave out EvaluationWindow.")
+        if try input.readStructure("EvaluationWindow")?.hasMember("WallClockWindow") == true {
+            throw .validationError("Atoll has only sliding windows: leave out EvaluationWindow.")
         }
-        self.evaluationPeriods = try input.requiredCount("EvaluationPeriods")
-        self.datapointsToAlarm = try input.count("DatapointsToAlarm")
-        self.threshold = try input.requiredNumber("Threshold")
-        let comparison = try input.choice("ComparisonOperator", Comparison.self)
+        self.evaluationPeriods = try input.requirePositiveInt("EvaluationPeriods")
+        self.datapointsToAlarm = try input.readPositiveInt("DatapointsToAlarm")
+        self.threshold = try input.requireNumber("Threshold")
+        let comparison = try input.readEnum("ComparisonOperator", as: Comparison.self)
         self.comparison = try input.require("ComparisonOperator", comparison)
-        let treatments = MissingData.allCases.map(\.rawValue)
+        let treatments = MissingDataTreatment.allCases.map(\.rawValue)
         self.missingData = try Self.parseOption("TreatMissingData", of: treatments, input)
-            .flatMap { MissingData(rawValue: $0) }
+            .flatMap { MissingDataTreatment(rawValue: $0) }
         let lowSampleCount = "EvaluateLowSampleCountPercentile"
         self.lowSampleCount = try Self.parseOption(lowSampleCount, of: ["evaluate", "ignore"], input)
     }
@@ -50,34 +50,34 @@ extension AlarmDefinition {
     private static func parseOption(_ name: String, of known: [String], _ input: CloudWatchInput)
         throws(ServiceFailure) -> String?
     {
-        guard let word = try input.text(name) else { return nil }
+        guard let word = try input.readString(name) else { return nil }
         guard !known.contains(word) else { return word }
-        throw .validation(
+        throw .validationError(
             "The value \(word) is not supported for \(name) parameter. "
                 + "Supported values are [\(known.joined(separator: ", "))]."
         )
     }
 
     private static func parseRule(_ input: CloudWatchInput) throws(ServiceFailure) -> Source {
-        let text = try input.requiredText("AlarmRule", 1...10_240)
-        do throws(MathError) {
+        let text = try input.requireString("AlarmRule", 1...10_240)
+        do throws(MetricMathError) {
             return .rule(try AlarmRule(text))
         } catch {
-            throw .validation("Error in AlarmRule: \(error.message)")
+            throw .validationError("Error in AlarmRule: \(error.message)")
         }
     }
 
     private static func parseSource(_ input: CloudWatchInput) throws(ServiceFailure) -> Source {
-        let queries = try input.queries("Metrics", limit: 20)
-        guard queries.isEmpty == input.has("MetricName") else {
-            throw .validation("Exactly one of MetricName and Metrics must be specified.")
+        let queries = try input.readMetricQueries("Metrics", limit: 20)
+        guard queries.isEmpty == input.hasMember("MetricName") else {
+            throw .validationError("Exactly one of MetricName and Metrics must be specified.")
         }
         guard queries.isEmpty else { return .queries(queries) }
         let stat = MetricStat(
-            metric: try input.metric(),
-            statistic: try input.require("Statistic", try input.alarmStatistic()),
-            period: try input.requiredCount("Period"),
-            unit: try input.unit()
+            metric: try input.readMetric(),
+            statistic: try input.require("Statistic", try input.readAlarmStatistic()),
+            period: try input.requirePositiveInt("Period"),
+            unit: try input.readUnit()
         )
         return .stat(stat)
     }
@@ -86,8 +86,8 @@ extension AlarmDefinition {
     var json: JSONValue {
         var json: JSONValue = [
             "AlarmName": .string(self.name), "ActionsEnabled": .bool(self.actionsEnabled),
-            "OKActions": .strings(self.okActions), "AlarmActions": .strings(self.alarmActions),
-            "InsufficientDataActions": .strings(self.insufficientDataActions),
+            "OKActions": .stringArray(self.okActions), "AlarmActions": .stringArray(self.alarmActions),
+            "InsufficientDataActions": .stringArray(self.insufficientDataActions),
         ]
         json["AlarmDescription"] = self.description.map { .string($0) }
         switch self.source {
@@ -98,7 +98,7 @@ extension AlarmDefinition {
             json["Dimensions"] = []
             json["Metrics"] = .array(queries.map(\.json))
         case .stat(let stat):
-            json = json.adding(stat.metric.json)
+            json = json.addingMembers(stat.metric.json)
             let key = stat.statistic.isPercentile ? "ExtendedStatistic" : "Statistic"
             json[key] = .string(stat.statistic.name)
             json["Period"] = .integer(stat.period)
@@ -119,12 +119,12 @@ extension Alarm {
     public var json: JSONValue {
         var json = self.definition.json
         json["AlarmArn"] = .string(self.arn)
-        json["AlarmConfigurationUpdatedTimestamp"] = .seconds(self.configuredAt)
+        json["AlarmConfigurationUpdatedTimestamp"] = .epochSeconds(self.configuredAt)
         json["StateValue"] = .string(self.state.rawValue)
         json["StateReason"] = .string(self.reason)
         json["StateReasonData"] = self.reasonData?.embedded
-        json["StateUpdatedTimestamp"] = .seconds(self.since)
-        json["StateTransitionedTimestamp"] = .seconds(self.since)
+        json["StateUpdatedTimestamp"] = .epochSeconds(self.since)
+        json["StateTransitionedTimestamp"] = .epochSeconds(self.since)
         return json
     }
 }

@@ -7,11 +7,11 @@ extension CloudWatch {
     public static let model = ServiceModel(
         namespace: "com.amazonaws.cloudwatch",
         xmlNamespace: "http://monitoring.amazonaws.com/doc/2010-08-01/",
-        times: [
+        timestampMembers: [
             "Timestamp", "Timestamps", "AlarmConfigurationUpdatedTimestamp",
             "StateUpdatedTimestamp", "StateTransitionedTimestamp", "LastModified",
         ],
-        maps: ["ExtendedStatistics"],
+        mapMembers: ["ExtendedStatistics"],
         errorShapes: [
             "InvalidParameterValue": "InvalidParameterValueException",
             "MissingParameter": "MissingRequiredParameterException",
@@ -43,7 +43,7 @@ extension CloudWatch {
     }
 
     /// Executes an operation, with input and output in the JSON protocol's format.
-    public mutating func perform(_ name: String, _ json: JSONValue, at now: WallTime)
+    public mutating func performOperation(_ name: String, input json: JSONValue, at now: WallTime)
         throws(ServiceFailure) -> JSONValue
     {
         guard let operation = Operation(rawValue: name) else {
@@ -59,19 +59,19 @@ extension CloudWatch {
         case .listMetrics: return try self.store.listMetrics(input, now: now.epochSecond)
         case .getMetricData: return try self.store.getMetricData(input)
         case .getMetricStatistics: return try self.store.getMetricStatistics(input)
-        case .describeAlarms: return try self.registry.describe(input)
-        case .describeAlarmsForMetric: return try self.registry.describeForMetric(input)
-        case .describeAlarmHistory: return try self.registry.history.describe(input)
-        case .listTagsForResource: return ["Tags": .tags(try self.registry.alarmByResourceARN(input).tags)]
-        case .putMetricData: try self.store.put(input, now: now.epochSecond)
+        case .describeAlarms: return try self.registry.describeAlarms(input)
+        case .describeAlarmsForMetric: return try self.registry.describeAlarmsForMetric(input)
+        case .describeAlarmHistory: return try self.registry.history.describeAlarmHistory(input)
+        case .listTagsForResource: return ["Tags": .tagList(try self.registry.alarmByResourceARN(input).tags)]
+        case .putMetricData: try self.store.putMetricData(input, now: now.epochSecond)
         case .putMetricAlarm: try self.registry.putMetricAlarm(input, at: now)
         case .putCompositeAlarm: try self.registry.putCompositeAlarm(input, at: now)
         case .deleteAlarms: try self.registry.deleteAlarms(input, at: now)
         case .enableAlarmActions: try self.registry.setActions(input, enabled: true, at: now)
         case .disableAlarmActions: try self.registry.setActions(input, enabled: false, at: now)
         case .setAlarmState: try self.registry.setAlarmState(input, at: now)
-        case .tagResource: try self.registry.tag(input)
-        case .untagResource: try self.registry.untag(input)
+        case .tagResource: try self.registry.tagResource(input)
+        case .untagResource: try self.registry.untagResource(input)
         }
         return [:]
     }

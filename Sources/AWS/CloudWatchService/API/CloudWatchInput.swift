@@ -16,9 +16,9 @@ struct CloudWatchInput: ServiceInput {
         self.path = path
     }
 
-    func has(_ name: String) -> Bool { self[name] != nil }
+    func hasMember(_ name: String) -> Bool { self[name] != nil }
 
-    func rejection(of name: String, _ flaw: InputViolation) -> ServiceFailure {
+    func validationError(for name: String, _ flaw: InputViolation) -> ServiceFailure {
         switch flaw {
         case .absent:
             ServiceFailure("MissingParameter", "The parameter \(self.path)\(name) is required.")
@@ -32,19 +32,19 @@ struct CloudWatchInput: ServiceInput {
     }
 
     private func constraintViolation(_ name: String, value: String, rule: String) -> ServiceFailure {
-        .constraint(String(value.prefix(300)), self.path + name, rule, code: "ValidationError")
+        .constraintViolation(value: String(value.prefix(300)), path: self.path + name, rule: rule, code: "ValidationError")
     }
 
-    func text(_ name: String) throws(ServiceFailure) -> String? { try self.text(name, 1...255) }
+    func readString(_ name: String) throws(ServiceFailure) -> String? { try self.readString(name, length: 1...255) }
 
-    func requiredText(_ name: String, _ length: ClosedRange<Int> = 1...255) throws(ServiceFailure)
+    func requireString(_ name: String, _ length: ClosedRange<Int> = 1...255) throws(ServiceFailure)
         -> String
     {
-        try self.require(name, try self.text(name, length))
+        try self.require(name, try self.readString(name, length: length))
     }
 
-    func choice(_ name: String, of known: [String]) throws(ServiceFailure) -> String? {
-        guard let text = try self.text(name) else { return nil }
+    func readEnum(_ name: String, of known: [String]) throws(ServiceFailure) -> String? {
+        guard let text = try self.readString(name) else { return nil }
         guard known.contains(text) else {
             let set = known.joined(separator: ", ")
             throw self.constraintViolation(name, value: text, rule: "satisfy enum value set: [\(set)]")
@@ -52,13 +52,13 @@ struct CloudWatchInput: ServiceInput {
         return text
     }
 
-    func choice<Choice: RawRepresentable<String> & CaseIterable>(_ name: String, _: Choice.Type)
+    func readEnum<Choice: RawRepresentable<String> & CaseIterable>(_ name: String, as _: Choice.Type)
         throws(ServiceFailure) -> Choice?
     {
-        try self.choice(name, of: Choice.allCases.map(\.rawValue)).flatMap { Choice(rawValue: $0) }
+        try self.readEnum(name, of: Choice.allCases.map(\.rawValue)).flatMap { Choice(rawValue: $0) }
     }
 
-    func number(_ name: String) throws(ServiceFailure) -> Double? {
+    func readNumber(_ name: String) throws(ServiceFailure) -> Double? {
         guard let member = self[name] else { return nil }
         let text = member.numberText ?? member.string ?? ""
         // This is CloudWatch's own limit, 2^360, which keeps sums from overflowing.
@@ -70,45 +70,45 @@ struct CloudWatchInput: ServiceInput {
         return value
     }
 
-    func requiredNumber(_ name: String) throws(ServiceFailure) -> Double {
-        try self.require(name, try self.number(name))
+    func requireNumber(_ name: String) throws(ServiceFailure) -> Double {
+        try self.require(name, try self.readNumber(name))
     }
 
     /// Reads a positive integer.
-    func count(_ name: String, limit: Int = CloudWatchInput.integerMax) throws(ServiceFailure) -> Int? {
-        guard let number = try self.number(name) else { return nil }
+    func readPositiveInt(_ name: String, limit: Int = CloudWatchInput.integerMax) throws(ServiceFailure) -> Int? {
+        guard let number = try self.readNumber(name) else { return nil }
         guard let value = Int(exactly: number) else { throw self.invalidParameter(name, "must be an integer") }
         guard value < 1 || value > limit else { return value }
         let bound = value < 1 ? "greater than or equal to 1" : "less than or equal to \(limit)"
         throw self.constraintViolation(name, value: "\(value)", rule: "have value " + bound)
     }
 
-    func requiredCount(_ name: String) throws(ServiceFailure) -> Int {
-        try self.require(name, try self.count(name))
+    func requirePositiveInt(_ name: String) throws(ServiceFailure) -> Int {
+        try self.require(name, try self.readPositiveInt(name))
     }
 
-    func flag(_ name: String) throws(ServiceFailure) -> Bool? {
-        try self.value(name, as: "true or false") { $0.bool ?? $0.string.flatMap { Bool($0) } }
+    func readBool(_ name: String) throws(ServiceFailure) -> Bool? {
+        try self.readMember(name, as: "true or false") { $0.bool ?? $0.string.flatMap { Bool($0) } }
     }
 
     /// Reads a time in seconds since 1970, clamped to the supported range.
-    func time(_ name: String) throws(ServiceFailure) -> Double? {
+    func readTime(_ name: String) throws(ServiceFailure) -> Double? {
         guard let member = self[name] else { return nil }
-        let written = member.string.flatMap { CivilTime.seconds(iso: $0) ?? Double($0) }
+        let written = member.string.flatMap { CivilTime.parseISO8601($0) ?? Double($0) }
         guard let seconds = member.real ?? written, !seconds.isNaN else {
             throw self.invalidParameter(name, "must be a time in ISO 8601")
         }
         return min(max(seconds, 0), CivilTime.secondsMax)
     }
 
-    func structure(_ name: String) throws(ServiceFailure) -> CloudWatchInput? {
-        try self.value(name, as: "a structure") {
+    func readStructure(_ name: String) throws(ServiceFailure) -> CloudWatchInput? {
+        try self.readMember(name, as: "a structure") {
             $0.members == nil ? nil : CloudWatchInput($0, path: self.path + name + ".")
         }
     }
 
     /// Reads each element of a list as a named member; an absent list is empty.
-    func list<Element>(
+    func readList<Element>(
         _ name: String,
         limit: Int,
         _ read: (CloudWatchInput, String) throws(ServiceFailure) -> Element?
@@ -129,35 +129,35 @@ struct CloudWatchInput: ServiceInput {
         return found
     }
 
-    func structures(_ name: String, limit: Int) throws(ServiceFailure) -> [CloudWatchInput] {
-        try self.list(name, limit: limit) { (list, key) throws(ServiceFailure) in
-            try list.structure(key)
+    func readStructures(_ name: String, limit: Int) throws(ServiceFailure) -> [CloudWatchInput] {
+        try self.readList(name, limit: limit) { (list, key) throws(ServiceFailure) in
+            try list.readStructure(key)
         }
     }
 
-    func texts(_ name: String, limit: Int, _ length: ClosedRange<Int> = 1...255)
+    func readStrings(_ name: String, limit: Int, _ length: ClosedRange<Int> = 1...255)
         throws(ServiceFailure) -> [String]
     {
-        try self.list(name, limit: limit) { (list, key) throws(ServiceFailure) in
-            try list.text(key, length)
+        try self.readList(name, limit: limit) { (list, key) throws(ServiceFailure) in
+            try list.readString(key, length: length)
         }
     }
 
-    func choices(_ name: String, of known: [String]) throws(ServiceFailure) -> [String] {
-        try self.list(name, limit: known.count) { (list, key) throws(ServiceFailure) in
-            try list.choice(key, of: known)
+    func readEnums(_ name: String, of known: [String]) throws(ServiceFailure) -> [String] {
+        try self.readList(name, limit: known.count) { (list, key) throws(ServiceFailure) in
+            try list.readEnum(key, of: known)
         }
     }
 
-    func numbers(_ name: String, limit: Int) throws(ServiceFailure) -> [Double] {
-        try self.list(name, limit: limit) { (list, key) throws(ServiceFailure) in
-            try list.number(key)
+    func readNumbers(_ name: String, limit: Int) throws(ServiceFailure) -> [Double] {
+        try self.readList(name, limit: limit) { (list, key) throws(ServiceFailure) in
+            try list.readNumber(key)
         }
     }
 }
 
 extension ServiceFailure {
-    static func validation(_ message: String) -> Self { Self("ValidationError", message) }
+    static func validationError(_ message: String) -> Self { Self("ValidationError", message) }
 
     static func invalidValue(_ message: String) -> Self { Self("InvalidParameterValue", message) }
 
@@ -166,6 +166,6 @@ extension ServiceFailure {
     }
 
     static func invalidExpression(_ id: String, _ message: String) -> Self {
-        .validation("Error in expression '\(id)': \(message)")
+        .validationError("Error in expression '\(id)': \(message)")
     }
 }

@@ -9,12 +9,12 @@ extension MetricStore {
 
     /// `ListMetrics`.
     func listMetrics(_ input: CloudWatchInput, now: Int) throws(ServiceFailure) -> JSONValue {
-        let (namespace, name) = (try input.text("Namespace"), try input.text("MetricName"))
+        let (namespace, name) = (try input.readString("Namespace"), try input.readString("MetricName"))
         var filters: [(name: String, value: String?)] = []
-        for filter in try input.structures("Dimensions", limit: 10) {
-            filters.append((try filter.requiredText("Name"), try filter.text("Value", 1...1_024)))
+        for filter in try input.readStructures("Dimensions", limit: 10) {
+            filters.append((try filter.requireString("Name"), try filter.readString("Value", length: 1...1_024)))
         }
-        let isRecent = try input.choice("RecentlyActive", of: ["PT3H"]) != nil
+        let isRecent = try input.readEnum("RecentlyActive", of: ["PT3H"]) != nil
         let found = self.metrics(since: now - (isRecent ? 3 * 3_600 : 14 * 86_400)) { metric in
             namespace ?? metric.namespace == metric.namespace && name ?? metric.name == metric.name
                 && filters.allSatisfy { name, value in
@@ -22,19 +22,19 @@ extension MetricStore {
                 }
         }
         let numbered = Array(found.enumerated())
-        let page = try input.page(of: numbered, size: Self.metricsPerPage) { $0.offset }
-        return page.json("Metrics") { $0.element.json }
+        let page = try input.paginate(numbered, size: Self.metricsPerPage) { $0.offset }
+        return page.renderResponse("Metrics") { $0.element.json }
     }
 
     /// `GetMetricStatistics`.
     func getMetricStatistics(_ input: CloudWatchInput) throws(ServiceFailure) -> JSONValue {
-        let metric = try input.metric()
-        let period = try input.requiredCount("Period")
+        let metric = try input.readMetric()
+        let period = try input.requirePositiveInt("Period")
         guard Self.isValidPeriod(period) else { throw input.invalidParameter("Period", "must be a multiple of 60") }
-        let (from, to) = try Self.timeRange(input, period: period, code: "InvalidParameterValue")
-        let plain = try input.choices("Statistics", of: Statistic.plain.map(\.name))
-        let extended = try input.list("ExtendedStatistics", limit: 10) {
-            (list, key) throws(ServiceFailure) in try list.statistic(key)
+        let (from, to) = try Self.parseTimeRange(input, period: period, code: "InvalidParameterValue")
+        let plain = try input.readEnums("Statistics", of: Statistic.plain.map(\.name))
+        let extended = try input.readList("ExtendedStatistics", limit: 10) {
+            (list, key) throws(ServiceFailure) in try list.readStatistic(key)
         }
         guard !plain.isEmpty || !extended.isEmpty else {
             throw .invalidCombination(
@@ -50,10 +50,10 @@ extension MetricStore {
                     + "increasing Period, or decreasing the time range."
             )
         }
-        let wanted = try input.unit()
-        let names = try input.texts("ExtendedStatistics", limit: 10)
+        let wanted = try input.readUnit()
+        let names = try input.readStrings("ExtendedStatistics", limit: 10)
         let statistics = plain.compactMap { Statistic($0) }
-        let periods = PeriodGrid(from: from, to: to, length: period)
+        let periods = AggregationPeriods(from: from, to: to, length: period)
         var points: [JSONValue] = []
         for unit in self.units(of: metric) where wanted ?? unit == unit {
             let aggregates = self.aggregate(of: metric, unit: unit, periods, keepsBins: !names.isEmpty)
@@ -75,17 +75,17 @@ extension MetricStore {
 
     /// Executes `GetMetricData`, paginating over the data points of all results in sequence.
     func getMetricData(_ input: CloudWatchInput) throws(ServiceFailure) -> JSONValue {
-        let queries = try input.queries("MetricDataQueries", limit: 500)
+        let queries = try input.readMetricQueries("MetricDataQueries", limit: 500)
         _ = try input.require("MetricDataQueries", queries.first)
         let periods = queries.compactMap { $0.stat?.period ?? $0.period }
         guard periods.allSatisfy(Self.isValidPeriod) else {
-            throw .validation("The parameter Period must be a multiple of 60.")
+            throw .validationError("The parameter Period must be a multiple of 60.")
         }
-        let (from, to) = try Self.timeRange(input, period: periods.max() ?? 60, code: "ValidationError")
+        let (from, to) = try Self.parseTimeRange(input, period: periods.max() ?? 60, code: "ValidationError")
         let calculation = try MetricMathEvaluator(queries, in: self, from: from, to: to)
         let isAscending = try input.isAscending()
         let first = try input.pageOffset() ?? 0
-        let pageSize = min(try input.count("MaxDatapoints") ?? .max, Self.datapointsPerPage)
+        let pageSize = min(try input.readPositiveInt("MaxDatapoints") ?? .max, Self.datapointsPerPage)
         var results: [JSONValue] = []
         var (passed, seriesCount) = (0, 0)
         for query in queries where query.returnsData {
@@ -94,7 +94,7 @@ extension MetricStore {
                 let most = MonitoringLimits.resultsMax
                 throw .invalidExpression(query.id, "a request gives \(most) time series at most")
             }
-            for series in try Self.results(of: query, in: calculation) {
+            for series in try Self.resultSeries(of: query, in: calculation) {
                 let points = series.points
                 let page = points.indices.prefix(max(0, first + pageSize - passed))
                     .dropFirst(max(0, first - passed))
@@ -115,7 +115,7 @@ extension MetricStore {
         return output
     }
 
-    private static func results(of query: MetricDataQuery, in calculation: MetricMathEvaluator)
+    private static func resultSeries(of query: MetricDataQuery, in calculation: MetricMathEvaluator)
         throws(ServiceFailure) -> [TimeSeries]
     {
         switch calculation.values[query.id] {
@@ -136,11 +136,11 @@ extension MetricStore {
     }
 
     /// Returns the requested range, with its start rounded down to a minute or a shorter period.
-    private static func timeRange(_ input: CloudWatchInput, period: Int, code: String) throws(ServiceFailure)
+    private static func parseTimeRange(_ input: CloudWatchInput, period: Int, code: String) throws(ServiceFailure)
         -> (from: Int, to: Int)
     {
-        let from = try input.require("StartTime", try input.time("StartTime"))
-        let to = try input.require("EndTime", try input.time("EndTime"))
+        let from = try input.require("StartTime", try input.readTime("StartTime"))
+        let to = try input.require("EndTime", try input.readTime("EndTime"))
         guard from < to else {
             let message = "The parameter StartTime must be less than the parameter EndTime."
             throw ServiceFailure(code, message)
@@ -151,13 +151,13 @@ extension MetricStore {
 
 extension CloudWatchInput {
     /// Returns the page of a list that `NextToken` selects.
-    func page<Entry>(
-        of all: [Entry],
+    func paginate<Entry>(
+        _ all: [Entry],
         size: Int,
         key: (Entry) -> some Comparable & LosslessStringConvertible
-    ) throws(ServiceFailure) -> ServicePage<Entry> {
-        let token = try self.text("NextToken", 0...1_024)
-        guard let page = ServicePage(of: all, after: token, size: size, key: key) else {
+    ) throws(ServiceFailure) -> PaginatedList<Entry> {
+        let token = try self.readString("NextToken", length: 0...1_024)
+        guard let page = PaginatedList(of: all, after: token, size: size, key: key) else {
             throw .invalidToken
         }
         return page
@@ -165,13 +165,13 @@ extension CloudWatchInput {
 
     /// Parses `NextToken` as a numeric offset.
     func pageOffset() throws(ServiceFailure) -> Int? {
-        guard let token = try self.text("NextToken", 0...1_024) else { return nil }
+        guard let token = try self.readString("NextToken", length: 0...1_024) else { return nil }
         guard let offset = UInt32(token) else { throw .invalidToken }
         return Int(offset)
     }
 
     func isAscending() throws(ServiceFailure) -> Bool {
-        try self.choice("ScanBy", of: ["TimestampDescending", "TimestampAscending"])
+        try self.readEnum("ScanBy", of: ["TimestampDescending", "TimestampAscending"])
             == "TimestampAscending"
     }
 }

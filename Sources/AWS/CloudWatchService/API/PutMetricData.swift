@@ -9,14 +9,14 @@ extension MetricStore {
     }
 
     /// Executes `PutMetricData`, recording either all of the data or none.
-    mutating func put(_ input: CloudWatchInput, now: Int) throws(ServiceFailure) {
-        let namespace = try input.requiredText("Namespace")
+    mutating func putMetricData(_ input: CloudWatchInput, now: Int) throws(ServiceFailure) {
+        let namespace = try input.requireString("Namespace")
         guard !namespace.hasPrefix("AWS/") else {
             throw .invalidValue("The value AWS/ for parameter Namespace is invalid.")
         }
-        var inputs = try input.structures("MetricData", limit: 1_000)
-        for entity in try input.structures("EntityMetricData", limit: 1_000) {
-            inputs += try entity.structures("MetricData", limit: 1_000 - inputs.count)
+        var inputs = try input.readStructures("MetricData", limit: 1_000)
+        for entity in try input.readStructures("EntityMetricData", limit: 1_000) {
+            inputs += try entity.readStructures("MetricData", limit: 1_000 - inputs.count)
         }
         _ = try input.require("MetricData", inputs.first)
         var data: [Datum] = []
@@ -29,7 +29,7 @@ extension MetricStore {
     private static func parseDatum(_ input: CloudWatchInput, in namespace: String, now: Int)
         throws(ServiceFailure) -> Datum
     {
-        let second = try input.time("Timestamp").map { Int($0) } ?? now
+        let second = try input.readTime("Timestamp").map { Int($0) } ?? now
         guard second >= now - 14 * 86_400 else {
             throw input.invalidParameter("Timestamp", "must specify a time within the past two weeks")
         }
@@ -39,41 +39,41 @@ extension MetricStore {
                 "must specify a time no more than two hours in the future"
             )
         }
-        let resolution = try input.count("StorageResolution") ?? 60
+        let resolution = try input.readPositiveInt("StorageResolution") ?? 60
         guard resolution == 1 || resolution == 60 else {
             throw input.invalidParameter("StorageResolution", "must be a value in the set [ 1, 60 ]")
         }
         return Datum(
-            metric: try input.metric(in: namespace),
-            unit: try input.unit() ?? "None",
+            metric: try input.readMetric(in: namespace),
+            unit: try input.readUnit() ?? "None",
             second: second.floored(to: resolution),
             samples: try self.parseSamples(input)
         )
     }
 
     private static func parseSamples(_ input: CloudWatchInput) throws(ServiceFailure) -> StatisticSet {
-        let given = ["Value", "Values", "StatisticValues"].filter(input.has).map { input.path + $0 }
+        let given = ["Value", "Values", "StatisticValues"].filter(input.hasMember).map { input.path + $0 }
         guard given.count < 2 else {
             throw .invalidCombination(
                 "The parameters \(given[0]) and \(given[1]) are mutually exclusive and you have "
                     + "specified both."
             )
         }
-        if let value = try input.number("Value") { return StatisticSet(value) }
-        if let set = try input.structure("StatisticValues") {
-            let count = try set.requiredNumber("SampleCount")
-            let (low, high) = (try set.requiredNumber("Minimum"), try set.requiredNumber("Maximum"))
+        if let value = try input.readNumber("Value") { return StatisticSet(value) }
+        if let set = try input.readStructure("StatisticValues") {
+            let count = try set.requireNumber("SampleCount")
+            let (low, high) = (try set.requireNumber("Minimum"), try set.requireNumber("Maximum"))
             guard count > 0 else { throw set.invalidParameter("SampleCount", "must be greater than 0") }
             guard low <= high else { throw set.invalidParameter("Maximum", "must not be less than Minimum") }
-            let sum = try set.requiredNumber("Sum")
+            let sum = try set.requireNumber("Sum")
             return StatisticSet(count: count, sum: sum, minimum: low, maximum: high)
         }
-        let values = try input.numbers("Values", limit: 150)
+        let values = try input.readNumbers("Values", limit: 150)
         guard let low = values.min(), let high = values.max() else {
             throw .invalidCombination("At least one of the parameters must be specified.")
         }
         let counts =
-            input.has("Counts") ? try input.numbers("Counts", limit: 150) : values.map { _ in 1 }
+            input.hasMember("Counts") ? try input.readNumbers("Counts", limit: 150) : values.map { _ in 1 }
         guard counts.count == values.count else {
             throw .invalidValue(
                 "The parameters \(input.path)Values and \(input.path)Counts must be of the same "

@@ -4,7 +4,7 @@ import Primitives
 
 extension Alarm {
     /// Returns the unsigned SNS notification for a state change of this alarm.
-    public func notification(of change: AlarmChange, in region: String, topic: String, id: String)
+    public func makeSNSNotification(of change: AlarmChange, in region: String, topic: String, id: String)
         -> JSONValue
     {
         let definition = self.definition
@@ -12,20 +12,20 @@ extension Alarm {
         var message: JSONValue = [
             "AlarmName": .string(change.name),
             "AlarmDescription": definition.description.map { .string($0) } ?? .null,
-            "AWSAccountId": .string(OwnAccount.id), "NewStateValue": .string(change.to.rawValue),
+            "AWSAccountId": .string(EmulatedAccount.id), "NewStateValue": .string(change.to.rawValue),
             "NewStateReason": .string(change.reason),
-            "StateChangeTime": .string(AlarmEvaluation.date(seconds)), "Region": .string(region),
+            "StateChangeTime": .string(AlarmEvaluation.formatDate(seconds)), "Region": .string(region),
             "AlarmArn": .string(self.arn), "OldStateValue": .string(change.from.rawValue),
-            "OKActions": .strings(definition.okActions),
-            "AlarmActions": .strings(definition.alarmActions),
-            "InsufficientDataActions": .strings(definition.insufficientDataActions),
+            "OKActions": .stringArray(definition.okActions),
+            "AlarmActions": .stringArray(definition.alarmActions),
+            "InsufficientDataActions": .stringArray(definition.insufficientDataActions),
         ]
         message["AlarmRule"] = definition.rule.map { .string($0.text) }
         if definition.rule == nil { message["Trigger"] = self.trigger }
         return [
             "Type": "Notification", "MessageId": .string(id), "TopicArn": .string(topic),
             "Subject": .string("\(change.to.rawValue): \"\(change.name)\" in \(region)"),
-            "Message": message.embedded, "Timestamp": .string(CivilTime.iso(seconds)),
+            "Message": message.embedded, "Timestamp": .string(CivilTime.formatISO8601(seconds)),
         ]
     }
 

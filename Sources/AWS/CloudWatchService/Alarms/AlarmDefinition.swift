@@ -10,7 +10,7 @@ public struct AlarmDefinition: Equatable, Sendable {
     }
 
     /// The treatment of periods without data.
-    public enum MissingData: String, CaseIterable, Sendable {
+    public enum MissingDataTreatment: String, CaseIterable, Sendable {
         case breaching, notBreaching, ignore, missing
     }
 
@@ -31,7 +31,7 @@ public struct AlarmDefinition: Equatable, Sendable {
     public var datapointsToAlarm: Int?
     public var comparison = Comparison.above
     public var threshold = 0.0
-    public var missingData: MissingData?
+    public var missingData: MissingDataTreatment?
     /// `EvaluateLowSampleCountPercentile`.
     var lowSampleCount: String?
     var source: Source
@@ -79,7 +79,7 @@ public struct AlarmDefinition: Equatable, Sendable {
     var interval: Int { self.period < 60 ? min(self.period, 10) : 60 }
 
     /// The effective treatment of missing data; DynamoDB alarms keep their state by default.
-    public var treatment: MissingData {
+    public var treatment: MissingDataTreatment {
         self.missingData ?? (self.stat?.metric.namespace == "AWS/DynamoDB" ? .ignore : .missing)
     }
 
@@ -91,7 +91,7 @@ public struct AlarmDefinition: Equatable, Sendable {
         }
     }
 
-    func breaches(_ value: Double) -> Bool {
+    func breachesThreshold(_ value: Double) -> Bool {
         switch self.comparison {
         case .atLeast: value >= self.threshold
         case .above: value > self.threshold
@@ -105,7 +105,7 @@ public struct AlarmDefinition: Equatable, Sendable {
         let (period, spare) = (self.period, MonitoringLimits.sparePeriods)
         let most = MonitoringLimits.secondsKept / period - spare
         guard period % 60 != 0, self.evaluationPeriods > most else { return }
-        throw .validation(
+        throw .validationError(
             "Atoll keeps \(MonitoringLimits.secondsKept) seconds of high-resolution data: with a "
                 + "Period of \(period), EvaluationPeriods must be <= \(max(most, 0))"
         )
@@ -116,24 +116,24 @@ public struct AlarmDefinition: Equatable, Sendable {
         guard self.rule == nil else { return }
         let (period, count) = (self.period, self.evaluationPeriods)
         guard period > 0, count > 0, self.datapointsToAlarm ?? 1 > 0, self.threshold.isFinite else {
-            throw .validation("Period, EvaluationPeriods and DatapointsToAlarm must be positive")
+            throw .validationError("Period, EvaluationPeriods and DatapointsToAlarm must be positive")
         }
         guard self.datapointsToAlarm ?? count <= count else {
-            throw .validation("DatapointsToAlarm must be less than or equal to EvaluationPeriods")
+            throw .validationError("DatapointsToAlarm must be less than or equal to EvaluationPeriods")
         }
         let (span, most, which) = period < 3_600 ? ("day", 86_400, "<") : ("week", 604_800, ">=")
         guard count <= most / period else {
-            throw .validation(
+            throw .validationError(
                 "Metrics cannot be checked across more than a \(span) (EvaluationPeriods * Period "
                     + "must be <= \(most)) for alarms using period \(which) 3600"
             )
         }
         guard case .queries(let queries) = self.source else { return }
         guard queries.count(where: \.returnsData) == 1 else {
-            throw .validation("Exactly one element of the metrics list should return data.")
+            throw .validationError("Exactly one element of the metrics list should return data.")
         }
         guard !queries.contains(where: { $0.formula?.usesSearch == true }) else {
-            throw .validation("SEARCH is not supported on Metric Alarms.")
+            throw .validationError("SEARCH is not supported on Metric Alarms.")
         }
         let trial = try MetricMathEvaluator(queries, in: MetricStore(), from: 0, to: period)
         for query in queries where query.returnsData {

@@ -15,7 +15,7 @@ struct AlarmEvaluation {
     /// The error from evaluating the alarm's expression, if any.
     private var failure: String?
     /// The cost of the evaluation, in data points.
-    private(set) var work = 0
+    private(set) var cost = 0
 
     init(_ definition: AlarmDefinition, in store: MetricStore, end: Int) {
         (self.definition, self.end) = (definition, end)
@@ -25,17 +25,17 @@ struct AlarmEvaluation {
             let tallies = store.aggregate(of: stat, from: from, to: end)
             self.points = stat.datapoints(tallies).suffix(count)
             self.sampleCounts = Dictionary(tallies.slots.map { ($0.second, $0.samples.count) }) { $1 }
-            self.work = tallies.work
+            self.cost = tallies.cost
             return
         }
         do throws(ServiceFailure) {
             let calculation = try MetricMathEvaluator(definition.queries, in: store, from: from, to: end)
             let id = definition.queries.first(where: \.returnsData)?.id ?? ""
             self.points = calculation.values[id]?.series.first?.points.suffix(count) ?? []
-            self.work = calculation.cost
+            self.cost = calculation.cost
         } catch {
             self.failure = error.message
-            self.work = MonitoringLimits.datapointBudget
+            self.cost = MonitoringLimits.datapointBudget
         }
     }
 
@@ -47,7 +47,7 @@ struct AlarmEvaluation {
     var state: AlarmState? {
         guard self.failure == nil else { return .insufficientData }
         guard !self.hasTooFewSamples else { return nil }
-        let breaching = self.points.count { self.definition.breaches($0.value) }
+        let breaching = self.points.count { self.definition.breachesThreshold($0.value) }
         guard breaching < self.needed else { return .alarm }
         switch self.definition.treatment {
         case .breaching: return breaching + self.missing >= self.needed ? .alarm : .ok
@@ -76,11 +76,11 @@ struct AlarmEvaluation {
 
     /// Returns the data points that support a state, newest first.
     private func supportingDatapoints(for state: AlarmState) -> [Datapoint] {
-        self.points.reversed().filter { self.definition.breaches($0.value) == (state == .alarm) }
+        self.points.reversed().filter { self.definition.breachesThreshold($0.value) == (state == .alarm) }
     }
 
     /// `StateReason`.
-    func reason(for state: AlarmState) -> String {
+    func stateReason(for state: AlarmState) -> String {
         if let failure = self.failure { return "Unchecked: " + failure }
         guard state != .insufficientData else {
             return "Insufficient Data: \(Self.pluralizedWithVerb(self.missing, "datapoint")) unknown."
@@ -98,7 +98,7 @@ struct AlarmEvaluation {
             return "Threshold Crossed: \(found) received for "
                 + "\(Self.pluralized(self.periods, "period")) and \(filled)."
         }
-        let list = cited.prefix(5).map { "\($0.value) (\(Self.shortDate($0.second)))" }
+        let list = cited.prefix(5).map { "\($0.value) (\(Self.formatShortDate($0.second)))" }
         let least = state == .alarm ? self.needed : self.periods - self.needed + 1
         return "Threshold Crossed: \(cited.count) out of the last \(self.periods) datapoints "
             + "[\(list.joined(separator: ", "))] \(cited.count == 1 ? "was" : "were") "
@@ -109,16 +109,16 @@ struct AlarmEvaluation {
     }
 
     /// `StateReasonData`.
-    func reasonData(for state: AlarmState, at seconds: Double) -> JSONValue {
-        var data: JSONValue = ["version": "1.0", "queryDate": .string(Self.date(seconds))]
-        data["startDate"] = self.points.first.map { .string(Self.date(Double($0.second))) }
+    func stateReasonData(for state: AlarmState, at seconds: Double) -> JSONValue {
+        var data: JSONValue = ["version": "1.0", "queryDate": .string(Self.formatDate(seconds))]
+        data["startDate"] = self.points.first.map { .string(Self.formatDate(Double($0.second))) }
         data["unit"] = self.definition.stat?.unit.map { .string($0) }
         data["statistic"] = self.definition.stat.map { .string($0.statistic.name) }
         data["period"] = .integer(self.definition.period)
         data["recentDatapoints"] = .array(self.points.suffix(20).map { .real($0.value) })
         data["threshold"] = .real(self.definition.threshold)
         let evaluated = self.supportingDatapoints(for: state).prefix(20).map { point in
-            var json: JSONValue = ["timestamp": .string(Self.date(Double(point.second)))]
+            var json: JSONValue = ["timestamp": .string(Self.formatDate(Double(point.second)))]
             json["sampleCount"] = self.sampleCounts[point.second].map { .real($0) }
             json["value"] = .real(point.value)
             return json
@@ -145,15 +145,15 @@ struct AlarmEvaluation {
     }
 
     /// `26/12/26 14:50:00`, the day first.
-    private static func shortDate(_ second: Int) -> String {
-        let iso = CivilTime.iso(Double(second))
+    private static func formatShortDate(_ second: Int) -> String {
+        let iso = CivilTime.formatISO8601(Double(second))
         let day = iso.prefix(10).split(separator: "-").reversed().map { $0.suffix(2) }
         return day.joined(separator: "/") + " " + iso.dropFirst(11).dropLast()
     }
 
     /// `2026-12-26T14:50:00.000+0000`.
-    static func date(_ seconds: Double) -> String {
-        let iso = String(CivilTime.iso(seconds).dropLast())
+    static func formatDate(_ seconds: Double) -> String {
+        let iso = String(CivilTime.formatISO8601(seconds).dropLast())
         return iso + (iso.count > 19 ? "" : ".000") + "+0000"
     }
 }

@@ -23,12 +23,12 @@ struct AlarmHistory: Sendable {
     /// The history items, oldest first.
     private(set) var items: [Item] = []
 
-    mutating func add(
+    mutating func addItem(
         _ kind: Kind,
         of alarm: AlarmDefinition,
         at time: WallTime,
-        _ summary: String,
-        _ data: JSONValue
+        summary: String,
+        data: JSONValue
     ) {
         let item = Item(
             number: (self.items.last?.number ?? 0) + 1,

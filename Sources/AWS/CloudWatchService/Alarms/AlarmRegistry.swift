@@ -17,7 +17,7 @@ struct AlarmRegistry: Sendable {
     private(set) var revision = 0
 
     init(region: String) {
-        self.arnPrefix = "arn:aws:cloudwatch:\(region):\(OwnAccount.id):alarm:"
+        self.arnPrefix = "arn:aws:cloudwatch:\(region):\(EmulatedAccount.id):alarm:"
     }
 
     subscript(name: String) -> Alarm? { self.alarms[name] }
@@ -34,7 +34,7 @@ struct AlarmRegistry: Sendable {
     // MARK: Definitions
 
     /// Creates or updates an alarm; an existing one keeps its state and tags.
-    mutating func put(_ definition: AlarmDefinition, tags: [String: String], at time: WallTime)
+    mutating func putAlarm(_ definition: AlarmDefinition, tags: [String: String], at time: WallTime)
         throws(ServiceFailure)
     {
         let name = definition.name
@@ -42,7 +42,7 @@ struct AlarmRegistry: Sendable {
         let known = self.alarms[name]
         guard known?.definition != definition else { return }
         guard known == nil || known?.definition.type == definition.type else {
-            throw .validation(
+            throw .validationError(
                 "AlarmName [\(name)] is already used by another alarm of a different type"
             )
         }
@@ -95,7 +95,7 @@ struct AlarmRegistry: Sendable {
             "version": "1.0", "type": .string(type),
             type.lowercased() + "dAlarm": ["alarmName": .string(alarm.name)],
         ]
-        self.history.add(.configuration, of: alarm, at: time, summary, data)
+        self.history.addItem(.configuration, of: alarm, at: time, summary: summary, data: data)
     }
 
     // MARK: States
@@ -103,7 +103,7 @@ struct AlarmRegistry: Sendable {
     /// Evaluates the alarms that are due, using data up to `second`.
     ///
     /// It has the work budget of one request. The remaining alarms stay due and go first next time.
-    mutating func evaluate(_ store: MetricStore, until second: Int, at time: WallTime) {
+    mutating func evaluateDueAlarms(_ store: MetricStore, until second: Int, at time: WallTime) {
         let due = self.names.compactMap { name in
             self.alarms[name].flatMap { $0.dueAt <= second ? ($0.dueAt, name) : nil }
         }
@@ -121,22 +121,22 @@ struct AlarmRegistry: Sendable {
             let interval = alarm.definition.interval
             let end = second.floored(to: interval)
             let evaluation = AlarmEvaluation(alarm.definition, in: store, end: end)
-            work += evaluation.work
+            work += evaluation.cost
             self.alarms[name]?.dueAt = end + interval
             self.alarms[name]?.recent = evaluation.points
             guard let state = evaluation.state, state != alarm.state else { continue }
-            let data = evaluation.reasonData(for: state, at: Double(time.nanoseconds) / 1e9)
-            self.transition(name, to: state, reason: evaluation.reason(for: state), data: data, at: time)
+            let data = evaluation.stateReasonData(for: state, at: Double(time.nanoseconds) / 1e9)
+            self.transition(name, to: state, reason: evaluation.stateReason(for: state), data: data, at: time)
             self.updateParents(of: name, at: time)
         }
     }
 
     /// Sets a state manually, until the next evaluation or the next change of a child alarm.
     mutating func forceState(
-        _ name: String,
+        of name: String,
         to state: AlarmState,
-        _ reason: String,
-        _ data: JSONValue?,
+        reason: String,
+        data: JSONValue?,
         at time: WallTime
     ) {
         guard let alarm = self.alarms[name] else { return }
@@ -203,7 +203,7 @@ struct AlarmRegistry: Sendable {
         }
         let summary = "Alarm updated from \(old.state.rawValue) to \(state.rawValue)"
         let both: JSONValue = ["version": "1.0", "oldState": json(old), "newState": json(new)]
-        self.history.add(.state, of: old.definition, at: time, summary, both)
+        self.history.addItem(.state, of: old.definition, at: time, summary: summary, data: both)
         let actions = old.definition.actionsEnabled ? old.definition.actions(on: state) : []
         self.changes.append(
             AlarmChange(
@@ -234,6 +234,6 @@ struct AlarmRegistry: Sendable {
             "notificationResource": .string(action),
         ]
         data["error"] = failure.map { .string($0) }
-        self.history.add(.action, of: alarm.definition, at: time, summary, data)
+        self.history.addItem(.action, of: alarm.definition, at: time, summary: summary, data: data)
     }
 }

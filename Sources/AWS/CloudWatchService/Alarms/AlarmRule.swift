@@ -8,14 +8,14 @@ struct AlarmRule: Equatable, Sendable {
     let text: String
     private let logic: BooleanRule<Term>
 
-    init(_ text: String) throws(MathError) {
+    init(_ text: String) throws(MetricMathError) {
         var tokens = try MetricMathLexer(text, inWords: "_-./:#@+")
         self.text = text
         self.logic = try BooleanRule(&tokens, impliesAnd: false, term: Self.parseTerm)
         try tokens.expectEnd()
     }
 
-    private static func parseTerm(_ tokens: inout MetricMathLexer) throws(MathError) -> Term {
+    private static func parseTerm(_ tokens: inout MetricMathLexer) throws(MetricMathError) -> Term {
         if tokens.consume("TRUE") { return .constant(true) }
         if tokens.consume("FALSE") { return .constant(false) }
         guard let state = AlarmState.allCases.first(where: { tokens.consume($0.rawValue) }) else {

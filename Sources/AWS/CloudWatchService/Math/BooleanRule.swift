@@ -1,6 +1,6 @@
 /// Conditions joined by AND, OR and NOT: the rules of composite alarms, and searches.
 indirect enum BooleanRule<Term: Equatable & Sendable>: Equatable, Sendable {
-    typealias Reader = (inout MetricMathLexer) throws(MathError) -> Term
+    typealias TermParser = (inout MetricMathLexer) throws(MetricMathError) -> Term
 
     case term(Term)
     case not(BooleanRule)
@@ -8,11 +8,11 @@ indirect enum BooleanRule<Term: Equatable & Sendable>: Equatable, Sendable {
     case any([BooleanRule])
 
     /// Reads up to the end or a closing parenthesis; with `impliesAnd`, AND may be left out.
-    init(_ tokens: inout MetricMathLexer, impliesAnd: Bool, term: Reader) throws(MathError) {
-        func factor(_ tokens: inout MetricMathLexer) throws(MathError) -> BooleanRule {
-            if tokens.consume("NOT") { return .not(try tokens.nested(factor)) }
+    init(_ tokens: inout MetricMathLexer, impliesAnd: Bool, term: TermParser) throws(MetricMathError) {
+        func parseFactor(_ tokens: inout MetricMathLexer) throws(MetricMathError) -> BooleanRule {
+            if tokens.consume("NOT") { return .not(try tokens.parseNested(parseFactor)) }
             guard tokens.consume("(") else { return .term(try term(&tokens)) }
-            let inner = try tokens.nested { (tokens) throws(MathError) in
+            let inner = try tokens.parseNested { (tokens) throws(MetricMathError) in
                 try BooleanRule(&tokens, impliesAnd: impliesAnd, term: term)
             }
             try tokens.expect(")")
@@ -21,9 +21,9 @@ indirect enum BooleanRule<Term: Equatable & Sendable>: Equatable, Sendable {
         let ends: [MetricMathLexer.Token?] = [nil, .sign(")"), .word("OR")]
         var alternatives: [BooleanRule] = []
         repeat {
-            var factors = [try factor(&tokens)]
+            var factors = [try parseFactor(&tokens)]
             while tokens.consume("AND") || impliesAnd && !ends.contains(tokens.first) {
-                factors.append(try factor(&tokens))
+                factors.append(try parseFactor(&tokens))
             }
             alternatives.append(.all(factors))
         } while tokens.consume("OR")

@@ -1,12 +1,12 @@
 /// The functions of metric math.
 extension MetricMathEvaluator {
     /// Evaluates a function whose argument count the parser has already checked.
-    mutating func call(_ function: MathFunction, _ arguments: [MathValue]) throws(MathError)
-        -> MathValue
+    mutating func callFunction(_ function: MathFunction, arguments: [MetricMathValue]) throws(MetricMathError)
+        -> MetricMathValue
     {
         let name = function.rawValue
         let first = arguments.first ?? .text("")
-        let misuse = MathError("Unsupported operand type(s) for \(name)")
+        let misuse = MetricMathError("Unsupported operand type(s) for \(name)")
         switch function {
         case .abs: return try first.mapSeries(name) { $0.map(abs) }
         case .ceiling: return try first.mapSeries(name) { $0.map { $0.rounded(.up) } }
@@ -30,8 +30,8 @@ extension MetricMathEvaluator {
                 }
             }
         case .fill:
-            return try first.mapSeries(name) { (series) throws(MathError) in
-                try self.fill(series, with: arguments[1])
+            return try first.mapSeries(name) { (series) throws(MetricMathError) in
+                try self.fillGaps(in: series, with: arguments[1])
             }
         case .choice: return try Self.evaluateIf(arguments)
         case .metricCount: return .scalar(Double(first.series.count))
@@ -41,13 +41,13 @@ extension MetricMathEvaluator {
             return .scalar(Double(series.period))
         case .timeSeries:
             guard case .scalar(let number) = first else { throw misuse }
-            return .one(try self.constant(number))
+            return .one(try self.constantSeries(number))
         case .metrics:
             guard case .text(let part) = first else { throw misuse }
-            try self.charge(self.queries.reduce(0) { $0 + 1 + $1.id.utf8.count / 16 })
+            try self.chargeBudget(datapoints: self.queries.reduce(0) { $0 + 1 + $1.id.utf8.count / 16 })
             let matching = self.queries.filter { $0.stat != nil && $0.id.containsSubstring(part) }
             return .many(matching.flatMap { self.values[$0.id]?.series ?? [] })
-        case .search: return try self.search(arguments)
+        case .search: return try self.evaluateSearch(arguments)
         }
     }
 
@@ -74,7 +74,7 @@ extension MetricMathEvaluator {
         return series.replacingPoints(points)
     }
 
-    private mutating func fill(_ series: TimeSeries, with filler: MathValue) throws(MathError)
+    private mutating func fillGaps(in series: TimeSeries, with filler: MetricMathValue) throws(MetricMathError)
         -> TimeSeries
     {
         let others = filler.series.first?.bySecond ?? [:]
@@ -89,7 +89,7 @@ extension MetricMathEvaluator {
                 let share = Double(second - before.second) / Double(after.second - before.second)
                 return before.value + (after.value - before.value) * share
             }
-        case .text, .many: throw MathError("Unsupported operand type(s) for FILL")
+        case .text, .many: throw MetricMathError("Unsupported operand type(s) for FILL")
         }
         var rest = series.points[...]
         var before: Datapoint?
@@ -106,22 +106,22 @@ extension MetricMathEvaluator {
     ///
     /// A point missing from the true branch counts as zero; one missing from the false branch is
     /// dropped.
-    private static func evaluateIf(_ arguments: [MathValue]) throws(MathError) -> MathValue {
+    private static func evaluateIf(_ arguments: [MetricMathValue]) throws(MetricMathError) -> MetricMathValue {
         let otherwise = arguments.count > 2 ? arguments[2] : nil
         if case .scalar(let condition) = arguments[0] {
             return condition != 0 ? arguments[1] : otherwise ?? .many([])
         }
-        func lookup(_ branch: MathValue?) throws(MathError) -> (Int) -> Double? {
+        func makeValueLookup(_ branch: MetricMathValue?) throws(MetricMathError) -> (Int) -> Double? {
             switch branch {
             case nil: return { _ in nil }
             case .scalar(let number): return { _ in number }
             case .one(let series):
                 let values = series.bySecond
                 return { values[$0] }
-            case .text, .many: throw MathError("Unsupported operand type(s) for IF")
+            case .text, .many: throw MetricMathError("Unsupported operand type(s) for IF")
             }
         }
-        let (yes, no) = (try lookup(arguments[1]), try lookup(otherwise))
+        let (yes, no) = (try makeValueLookup(arguments[1]), try makeValueLookup(otherwise))
         return try arguments[0].mapSeries("IF") { condition in
             let points = condition.points.compactMap { point in
                 let value = point.value != 0 ? yes(point.second) ?? 0 : no(point.second)
@@ -131,24 +131,24 @@ extension MetricMathEvaluator {
         }
     }
 
-    private mutating func search(_ arguments: [MathValue]) throws(MathError) -> MathValue {
+    private mutating func evaluateSearch(_ arguments: [MetricMathValue]) throws(MetricMathError) -> MetricMathValue {
         let length = arguments.count > 2 ? arguments[2] : .scalar(Double(self.period))
         guard case .text(let text) = arguments[0], case .text(let name) = arguments[1],
             let statistic = Statistic(name), case .scalar(let seconds) = length,
             let period = Int(exactly: seconds), (1...CloudWatchInput.integerMax).contains(period)
-        else { throw MathError("SEARCH takes a search, a statistic and a period") }
+        else { throw MetricMathError("SEARCH takes a search, a statistic and a period") }
         let search = try MetricSearch(text)
         var comparisons = 0
         let metrics = self.store.metrics {
             comparisons += search.size
             return comparisons <= MonitoringLimits.datapointBudget && search.matches($0)
         }
-        try self.charge(comparisons)
+        try self.chargeBudget(datapoints: comparisons)
         var all: [TimeSeries] = []
         for metric in metrics.prefix(MetricSearch.foundMax) {
             let label = (metric.dimensions.map(\.value) + [metric.name]).joined(separator: " ")
             let stat = MetricStat(metric: metric, statistic: statistic, period: period)
-            all.append(try self.read(stat, label: label))
+            all.append(try self.readSeries(stat, label: label))
         }
         return .many(all)
     }

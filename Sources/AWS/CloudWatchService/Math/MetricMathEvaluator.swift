@@ -27,7 +27,7 @@ struct MetricMathEvaluator {
     let queries: [MetricDataQuery]
     let from: Int
     let to: Int
-    private(set) var values: [String: MathValue] = [:]
+    private(set) var values: [String: MetricMathValue] = [:]
     /// The current expression's period, used for values that have none of their own.
     private(set) var period = 60
     private(set) var cost = 0
@@ -36,9 +36,9 @@ struct MetricMathEvaluator {
         (self.store, self.queries, self.from, self.to) = (store, queries, from, to)
         let common = queries.compactMap(\.stat?.period).max() ?? 60
         for query in try Self.inDependencyOrder(queries) {
-            do throws(MathError) {
+            do throws(MetricMathError) {
                 self.period = query.period ?? common
-                self.values[query.id] = try self.value(of: query)
+                self.values[query.id] = try self.evaluateQuery(query)
             } catch {
                 throw .invalidExpression(query.id, error.message)
             }
@@ -68,25 +68,25 @@ struct MetricMathEvaluator {
         return ordered
     }
 
-    private mutating func value(of query: MetricDataQuery) throws(MathError) -> MathValue {
+    private mutating func evaluateQuery(_ query: MetricDataQuery) throws(MetricMathError) -> MetricMathValue {
         switch query.source {
         case .stat(let stat):
-            return .one(try self.read(stat, label: query.label ?? stat.metric.name))
+            return .one(try self.readSeries(stat, label: query.label ?? stat.metric.name))
         case .expression(_, let formula):
-            let value = try self.value(of: formula)
+            let value = try self.evaluateExpression(formula)
             guard case .one(var series) = value else { return value }
             series.label = query.label ?? query.id
             return .one(series)
         }
     }
 
-    mutating func read(_ stat: MetricStat, label: String) throws(MathError) -> TimeSeries {
+    mutating func readSeries(_ stat: MetricStat, label: String) throws(MetricMathError) -> TimeSeries {
         let tallies = self.store.aggregate(of: stat, from: self.from, to: self.to)
-        try self.charge(tallies.work)
+        try self.chargeBudget(datapoints: tallies.cost)
         return TimeSeries(label: label, period: stat.period, points: stat.datapoints(tallies))
     }
 
-    mutating func value(of formula: MetricMathExpression) throws(MathError) -> MathValue {
+    mutating func evaluateExpression(_ formula: MetricMathExpression) throws(MetricMathError) -> MetricMathValue {
         switch formula {
         case .number(let number): return .scalar(number)
         case .text(let text): return .text(text)
@@ -94,50 +94,50 @@ struct MetricMathEvaluator {
         case .list(let elements):
             var all: [TimeSeries] = []
             for element in elements {
-                let value = try self.value(of: element)
-                try self.charge(value.series.count)
-                if case .scalar(let number) = value { all.append(try self.constant(number)) }
+                let value = try self.evaluateExpression(element)
+                try self.chargeBudget(datapoints: value.series.count)
+                if case .scalar(let number) = value { all.append(try self.constantSeries(number)) }
                 all += value.series
             }
             return .many(all)
         case .chain(let operands, let operators):
-            var result = try self.value(of: operands[0])
+            var result = try self.evaluateExpression(operands[0])
             for (sign, operand) in zip(operators, operands.dropFirst()) {
-                let other = try self.value(of: operand)
-                try self.charge(for: [result, other])
-                result = try result.applying(sign, other)
+                let other = try self.evaluateExpression(operand)
+                try self.chargeBudget(for: [result, other])
+                result = try result.applyingOperator(sign, with: other)
             }
             return result
         case .call(let function, let formulas):
-            var arguments: [MathValue] = []
-            for formula in formulas { arguments.append(try self.value(of: formula)) }
-            try self.charge(for: arguments)
-            return try self.call(function, arguments)
+            var arguments: [MetricMathValue] = []
+            for formula in formulas { arguments.append(try self.evaluateExpression(formula)) }
+            try self.chargeBudget(for: arguments)
+            return try self.callFunction(function, arguments: arguments)
         }
     }
 
     /// Returns the start of each period in the time range.
-    mutating func periodStarts(_ period: Int) throws(MathError) -> StrideTo<Int> {
-        try self.charge((self.to - self.from) / period)
+    mutating func periodStarts(_ period: Int) throws(MetricMathError) -> StrideTo<Int> {
+        try self.chargeBudget(datapoints: (self.to - self.from) / period)
         return stride(from: self.from, to: self.to, by: period)
     }
 
-    mutating func constant(_ value: Double) throws(MathError) -> TimeSeries {
+    mutating func constantSeries(_ value: Double) throws(MetricMathError) -> TimeSeries {
         let points = try self.periodStarts(self.period).map { Datapoint(second: $0, value: value) }
         return TimeSeries(label: "", period: self.period, points: []).replacingPoints(points)
     }
 
     /// Charges for an operation as if every operand series were as long as the longest.
-    private mutating func charge(for operands: [MathValue]) throws(MathError) {
+    private mutating func chargeBudget(for operands: [MetricMathValue]) throws(MetricMathError) {
         let all = operands.flatMap(\.series)
-        try self.charge(all.count * (1 + (all.map(\.points.count).max() ?? 0)))
+        try self.chargeBudget(datapoints: all.count * (1 + (all.map(\.points.count).max() ?? 0)))
     }
 
     /// Adds to the cost and throws at the limit, which protects the single-threaded supervisor.
-    mutating func charge(_ datapoints: Int) throws(MathError) {
+    mutating func chargeBudget(datapoints: Int) throws(MetricMathError) {
         self.cost += datapoints
         guard self.cost > MonitoringLimits.datapointBudget else { return }
-        throw MathError(
+        throw MetricMathError(
             "more than \(MonitoringLimits.datapointBudget) datapoints would be computed; "
                 + "request a shorter time range or fewer metrics"
         )

@@ -21,7 +21,7 @@ indirect enum MetricMathExpression: Equatable, Sendable {
         [.times, .over],
     ]
 
-    init(_ text: String) throws(MathError) {
+    init(_ text: String) throws(MetricMathError) {
         var tokens = try MetricMathLexer(text, inWords: "_.")
         self = try Self.parseChain(level: 0, &tokens)
         try tokens.expectEnd()
@@ -44,7 +44,7 @@ indirect enum MetricMathExpression: Equatable, Sendable {
         self.parts.contains { if case .call(.search, _) = $0 { true } else { false } }
     }
 
-    private static func parseChain(level: Int, _ tokens: inout MetricMathLexer) throws(MathError) -> MetricMathExpression {
+    private static func parseChain(level: Int, _ tokens: inout MetricMathLexer) throws(MetricMathError) -> MetricMathExpression {
         guard level < self.levels.count else { return try self.parseUnary(&tokens) }
         var operands = [try self.parseChain(level: level + 1, &tokens)]
         var operators: [Operator] = []
@@ -60,16 +60,16 @@ indirect enum MetricMathExpression: Equatable, Sendable {
             || sign == .or && tokens.consume("||")
     }
 
-    private static func parseUnary(_ tokens: inout MetricMathLexer) throws(MathError) -> MetricMathExpression {
+    private static func parseUnary(_ tokens: inout MetricMathLexer) throws(MetricMathError) -> MetricMathExpression {
         if tokens.consume("-") {
-            return .chain([.number(0), try tokens.nested(self.parseUnary)], [.minus])
+            return .chain([.number(0), try tokens.parseNested(self.parseUnary)], [.minus])
         }
-        let base = try tokens.nested(self.parseOperand)
+        let base = try tokens.parseNested(self.parseOperand)
         guard tokens.consume("^") else { return base }
-        return .chain([base, try tokens.nested(self.parseUnary)], [.power])
+        return .chain([base, try tokens.parseNested(self.parseUnary)], [.power])
     }
 
-    private static func parseOperand(_ tokens: inout MetricMathLexer) throws(MathError) -> MetricMathExpression {
+    private static func parseOperand(_ tokens: inout MetricMathLexer) throws(MetricMathError) -> MetricMathExpression {
         if tokens.consume("[") { return .list(try self.parseElements(until: "]", &tokens)) }
         if tokens.consume("(") {
             let inner = try self.parseChain(level: 0, &tokens)
@@ -80,26 +80,26 @@ indirect enum MetricMathExpression: Equatable, Sendable {
         _ = tokens.next()
         if word.first?.isLetter == false {
             guard let number = Double(word), number.isFinite else {
-                throw MathError("Invalid syntax at '\(word)'")
+                throw MetricMathError("Invalid syntax at '\(word)'")
             }
             return .number(number)
         }
-        if word == "SELECT" { throw MathError("Atoll does not support Metrics Insights queries") }
+        if word == "SELECT" { throw MetricMathError("Atoll does not support Metrics Insights queries") }
         guard tokens.consume("(") else {
             return word.first?.isLowercase == true ? .reference(word) : .text(word)
         }
         guard let function = MathFunction(rawValue: word) else {
             let known = MathFunction.allCases.map(\.rawValue).joined(separator: ", ")
-            throw MathError("Atoll has no function \(word); it has \(known)")
+            throw MetricMathError("Atoll has no function \(word); it has \(known)")
         }
         let arguments = try self.parseElements(until: ")", &tokens)
         guard function.arity.contains(arguments.count) else {
-            throw MathError("Invalid number of arguments for \(word)")
+            throw MetricMathError("Invalid number of arguments for \(word)")
         }
         return .call(function, arguments)
     }
 
-    private static func parseElements(until end: String, _ tokens: inout MetricMathLexer) throws(MathError)
+    private static func parseElements(until end: String, _ tokens: inout MetricMathLexer) throws(MetricMathError)
         -> [MetricMathExpression]
     {
         var elements: [MetricMathExpression] = []

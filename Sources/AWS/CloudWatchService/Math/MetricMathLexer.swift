@@ -1,5 +1,5 @@
 /// An error in a metric math expression or an alarm rule.
-struct MathError: Error, Equatable {
+struct MetricMathError: Error, Equatable {
     var message: String
 
     init(_ message: String) { self.message = message }
@@ -18,7 +18,7 @@ struct MetricMathLexer {
 
     /// Tokenizes `text`; `inWords` lists the characters allowed in words besides letters and
     /// digits.
-    init(_ text: String, inWords: String) throws(MathError) {
+    init(_ text: String, inWords: String) throws(MetricMathError) {
         var tokens: [Token] = []
         var text = text.drop(while: \.isWhitespace)
         while let first = text.first {
@@ -29,7 +29,7 @@ struct MetricMathLexer {
             } else if first == "\"" || first == "'" {
                 let quoted = text.dropFirst().prefix { $0 != first }
                 guard quoted.endIndex < text.endIndex else {
-                    throw MathError("unterminated string")
+                    throw MetricMathError("unterminated string")
                 }
                 tokens.append(.quoted(String(quoted)))
                 text = text[quoted.endIndex...].dropFirst()
@@ -54,12 +54,12 @@ struct MetricMathLexer {
         return true
     }
 
-    mutating func expect(_ text: String) throws(MathError) {
+    mutating func expect(_ text: String) throws(MetricMathError) {
         guard self.consume(text) else { throw self.unexpected }
     }
 
     /// Consumes a word or a quoted string.
-    mutating func readName() throws(MathError) -> String {
+    mutating func readName() throws(MetricMathError) -> String {
         switch self.first {
         case .word(let text), .quoted(let text):
             self.rest.removeFirst()
@@ -68,27 +68,27 @@ struct MetricMathLexer {
         }
     }
 
-    func expectEnd() throws(MathError) {
+    func expectEnd() throws(MetricMathError) {
         guard self.rest.isEmpty else { throw self.unexpected }
     }
 
     /// Parses a nested construct, enforcing the depth limit.
-    mutating func nested<Result>(_ read: (inout MetricMathLexer) throws(MathError) -> Result)
-        throws(MathError) -> Result
+    mutating func parseNested<Result>(_ read: (inout MetricMathLexer) throws(MetricMathError) -> Result)
+        throws(MetricMathError) -> Result
     {
         guard self.depth < MonitoringLimits.nestingMax else {
-            throw MathError("it is nested more than \(MonitoringLimits.nestingMax) deep")
+            throw MetricMathError("it is nested more than \(MonitoringLimits.nestingMax) deep")
         }
         self.depth += 1
         defer { self.depth -= 1 }
         return try read(&self)
     }
 
-    var unexpected: MathError {
+    var unexpected: MetricMathError {
         switch self.first {
         case .word(let text), .quoted(let text), .sign(let text):
-            MathError("Invalid syntax at '\(text)'")
-        case nil: MathError("Invalid syntax: it ends too soon")
+            MetricMathError("Invalid syntax at '\(text)'")
+        case nil: MetricMathError("Invalid syntax: it ends too soon")
         }
     }
 }

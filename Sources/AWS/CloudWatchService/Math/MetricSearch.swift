@@ -16,7 +16,7 @@ struct MetricSearch {
     /// The number of comparisons needed to test one metric.
     let size: Int
 
-    init(_ text: String) throws(MathError) {
+    init(_ text: String) throws(MetricMathError) {
         var tokens = try MetricMathLexer(text, inWords: "_./-:#")
         if tokens.consume("{") {
             var names = [try tokens.readName()]
@@ -31,14 +31,14 @@ struct MetricSearch {
         self.size = 1 + self.terms.terms.count
     }
 
-    private static func parseTerm(_ tokens: inout MetricMathLexer) throws(MathError) -> Term {
-        func next(of property: String?) throws(MathError) -> Term {
+    private static func parseTerm(_ tokens: inout MetricMathLexer) throws(MetricMathError) -> Term {
+        func readTerm(of property: String?) throws(MetricMathError) -> Term {
             let token = tokens.first
             let text = try tokens.readName()
             return Term(property: property, text: text, isExact: token == .quoted(text))
         }
-        let first = try next(of: nil)
-        return tokens.consume("=") ? try next(of: first.text) : first
+        let first = try readTerm(of: nil)
+        return tokens.consume("=") ? try readTerm(of: first.text) : first
     }
 
     func matches(_ metric: Metric) -> Bool {

@@ -3,7 +3,7 @@ import Primitives
 /// The forms of a lossless, variable-length encoding of doubles.
 ///
 /// The form is in the lowest two bits of a varint, and the value in the remaining bits.
-private enum CompactDoubleForm: UInt64 {
+private enum CompactDoubleEncoding: UInt64 {
     /// A whole number, such as a count.
     case integer
     /// A whole number of millionths, such as nanoseconds given in milliseconds.
@@ -18,35 +18,35 @@ private enum CompactDoubleForm: UInt64 {
 
 extension ByteWriter {
     /// Appends a double in one to nine bytes.
-    mutating func compactDouble(_ value: Double) {
+    mutating func writeCompactDouble(_ value: Double) {
         let bits = value.bitPattern
         if value.sign == .plus, value < 1e12 {
             if let whole = UInt64(exactly: value) { return self.append(whole, as: .integer) }
             let millionths = UInt64(value * 1e6 + 0.5)
             if Double(millionths) / 1e6 == value { return self.append(millionths, as: .millionths) }
         }
-        guard bits.trailingZeroBitCount < CompactDoubleForm.lowerBitCount else {
-            return self.append(bits >> CompactDoubleForm.lowerBitCount, as: .upperBits)
+        guard bits.trailingZeroBitCount < CompactDoubleEncoding.lowerBitCount else {
+            return self.append(bits >> CompactDoubleEncoding.lowerBitCount, as: .upperBits)
         }
         self.append(0, as: .raw)
-        self.u64(bits)
+        self.writeU64(bits)
     }
 
-    private mutating func append(_ value: UInt64, as form: CompactDoubleForm) {
-        self.varint(value << 2 | form.rawValue)
+    private mutating func append(_ value: UInt64, as form: CompactDoubleEncoding) {
+        self.writeVarint(value << 2 | form.rawValue)
     }
 }
 
 extension ByteReader {
-    /// Reads the result of `compactDouble(_:)`.
-    mutating func compactDouble() throws(DecodingError) -> Double {
-        let word = try self.varint()
+    /// Reads the result of `readCompactDouble(_:)`.
+    mutating func readCompactDouble() throws(DecodingError) -> Double {
+        let word = try self.readVarint()
         let value = word >> 2
-        switch CompactDoubleForm(rawValue: word & 3) {
+        switch CompactDoubleEncoding(rawValue: word & 3) {
         case .integer: return Double(value)
         case .millionths: return Double(value) / 1e6
-        case .upperBits: return Double(bitPattern: value << CompactDoubleForm.lowerBitCount)
-        case .raw, nil: return Double(bitPattern: try self.u64())
+        case .upperBits: return Double(bitPattern: value << CompactDoubleEncoding.lowerBitCount)
+        case .raw, nil: return Double(bitPattern: try self.readU64())
         }
     }
 }

@@ -4,7 +4,7 @@ import Primitives
 ///
 /// Only the newest slots change often, so the older ones are packed in blocks.
 struct MetricRollup: Sendable {
-    struct Slot: Sendable {
+    struct TimeSlot: Sendable {
         var second: Int
         var samples: StatisticSet
     }
@@ -21,9 +21,9 @@ struct MetricRollup: Sendable {
     /// The boundary to which dropping is aligned, so that the next coarser rollup can fill in.
     private let alignment: Int
     /// The older slots, ascending.
-    private var blocks: [PackedSlots] = []
+    private var blocks: [EncodedMetricBlock] = []
     /// The slots after the last block, ascending.
-    private var newest: [Slot] = []
+    private var newest: [TimeSlot] = []
     private var packedCount = 0
     private var packedBytes = 0
     /// The second from which no data has been dropped.
@@ -36,7 +36,7 @@ struct MetricRollup: Sendable {
     }
 
     var bytes: Int {
-        self.newest.reduce(self.packedBytes) { $0 + MemoryLayout<Slot>.stride + $1.samples.heapBytes }
+        self.newest.reduce(self.packedBytes) { $0 + MemoryLayout<TimeSlot>.stride + $1.samples.heapBytes }
     }
 
     mutating func add(_ samples: StatisticSet, at second: Int) {
@@ -44,7 +44,7 @@ struct MetricRollup: Sendable {
         let second = second.floored(to: self.width)
         let index = self.firstBlock(reaching: second)
         if index < self.blocks.count {
-            var slots = self.blocks[index].unpacked()
+            var slots = self.blocks[index].decodedSlots()
             slots.add(samples, at: second)
             self.replaceBlocks(index..<index + 1, with: slots[...])
         } else {
@@ -61,12 +61,12 @@ struct MetricRollup: Sendable {
     }
 
     /// Returns the slots that begin within a range; without `keepsBins` they may lack percentiles.
-    func slots(from: Int, to: Int, keepsBins: Bool) -> [Slot] {
+    func slots(from: Int, to: Int, keepsBins: Bool) -> [TimeSlot] {
         guard from < to else { return [] }
-        var slots: [Slot] = []
+        var slots: [TimeSlot] = []
         for block in self.blocks[self.firstBlock(reaching: from)...] {
             guard block.first < to else { break }
-            slots += block.unpacked(keepsBins: keepsBins).slice(from: from, to: to)
+            slots += block.decodedSlots(keepsBins: keepsBins).slice(from: from, to: to)
         }
         slots += self.newest.slice(from: from, to: to)
         return slots
@@ -78,23 +78,23 @@ struct MetricRollup: Sendable {
     }
 
     private mutating func dropOldest() {
-        var oldest: [Slot] = []
+        var oldest: [TimeSlot] = []
         var blockCount = 0
         // A rollup keeps far more slots than `newest` holds, so there are enough blocks.
         while oldest.count <= Self.droppedSlots {
-            oldest += self.blocks[blockCount].unpacked()
+            oldest += self.blocks[blockCount].decodedSlots()
             blockCount += 1
         }
         self.completeFrom = oldest[Self.droppedSlots].second.floored(to: self.alignment)
         self.replaceBlocks(0..<blockCount, with: oldest.slice(from: self.completeFrom, to: .max))
     }
 
-    private mutating func replaceBlocks(_ range: Range<Int>, with slots: ArraySlice<Slot>) {
-        var packed: [PackedSlots] = []
+    private mutating func replaceBlocks(_ range: Range<Int>, with slots: ArraySlice<TimeSlot>) {
+        var packed: [EncodedMetricBlock] = []
         var rest = slots
         while !rest.isEmpty {
             let count = rest.count < 2 * Self.blockSlots ? rest.count : Self.blockSlots
-            packed.append(PackedSlots(rest.prefix(count)))
+            packed.append(EncodedMetricBlock(rest.prefix(count)))
             rest = rest.dropFirst(count)
         }
         self.packedCount += slots.count - self.blocks[range].reduce(0) { $0 + $1.count }
@@ -104,18 +104,18 @@ struct MetricRollup: Sendable {
     }
 }
 
-extension [MetricRollup.Slot] {
+extension [MetricRollup.TimeSlot] {
     /// Merges samples into the slot of a second, keeping the slots in ascending order.
     fileprivate mutating func add(_ samples: StatisticSet, at second: Int) {
         let index = self.index(of: second)
         if index < self.count, self[index].second == second {
             self[index].samples.merge(samples)
         } else {
-            self.insert(MetricRollup.Slot(second: second, samples: samples), at: index)
+            self.insert(MetricRollup.TimeSlot(second: second, samples: samples), at: index)
         }
     }
 
-    fileprivate func slice(from: Int, to: Int) -> ArraySlice<MetricRollup.Slot> {
+    fileprivate func slice(from: Int, to: Int) -> ArraySlice<MetricRollup.TimeSlot> {
         self[self.index(of: from)..<self.index(of: to)]
     }
 

@@ -1,5 +1,5 @@
 /// A span of time in seconds since 1970, cut into periods from its beginning.
-struct PeriodGrid: Equatable, Sendable {
+struct AggregationPeriods: Equatable, Sendable {
     var from: Int
     var to: Int
     var length: Int
@@ -22,8 +22,8 @@ struct MetricStore: Sendable {
 
         /// Returns the slots in a range; for whole-hour periods, hourly data replaces expired
         /// minutes.
-        func slots(_ periods: PeriodGrid, keepsBins: Bool) -> [[MetricRollup.Slot]] {
-            func slots(of track: MetricRollup, to end: Int = periods.to) -> [MetricRollup.Slot] {
+        func timeSlots(in periods: AggregationPeriods, keepsBins: Bool) -> [[MetricRollup.TimeSlot]] {
+            func slots(of track: MetricRollup, to end: Int = periods.to) -> [MetricRollup.TimeSlot] {
                 track.slots(from: periods.from, to: end, keepsBins: keepsBins)
             }
             guard periods.length % 60 == 0, periods.from % 60 == 0 else {
@@ -62,32 +62,32 @@ struct MetricStore: Sendable {
     mutating func record(_ samples: StatisticSet, of metric: Metric, unit: String, at second: Int) {
         guard samples.count > 0 else { return }
         self.writeSequence += 1
-        func write(_ entry: inout Entry, turn: Int) -> Int {
+        func addSamples(_ entry: inout Entry, turn: Int) -> Int {
             let before = entry.bytes
-            if entry.series.isEmpty { entry.bytes = Self.bytes(of: metric) }
+            if entry.series.isEmpty { entry.bytes = Self.estimatedBytes(of: metric) }
             entry.add(samples, unit: unit, at: second)
             entry.writeSequence = turn
             return entry.bytes - before
         }
         let turn = self.writeSequence
-        let grown = write(&self.entries[metric, default: Entry()], turn: turn)
+        let grown = addSamples(&self.entries[metric, default: Entry()], turn: turn)
         self.bytes += grown
-        if self.isFuller(thanTenths: 10) { self.evictOldest() }
+        if self.isUsageAbove(tenths: 10) { self.evictOldest() }
     }
 
     /// Estimates the memory use of a metric without samples.
-    private static func bytes(of metric: Metric) -> Int {
+    private static func estimatedBytes(of metric: Metric) -> Int {
         metric.dimensions.reduce(1_024) { $0 + 96 + $1.name.utf8.count + $1.value.utf8.count }
     }
 
-    private func isFuller(thanTenths tenths: Int) -> Bool {
+    private func isUsageAbove(tenths: Int) -> Bool {
         self.entries.count * 10 > MonitoringLimits.metricsMax * tenths
             || self.bytes * 10 > MonitoringLimits.storeBytesMax * tenths
     }
 
     private mutating func evictOldest() {
         let order = self.entries.map { ($0.value.writeSequence, $0.key) }.sorted { $0.0 < $1.0 }
-        for (_, metric) in order where self.isFuller(thanTenths: 9) { self.evict(metric) }
+        for (_, metric) in order where self.isUsageAbove(tenths: 9) { self.evict(metric) }
     }
 
     private mutating func evict(_ metric: Metric) {
@@ -107,13 +107,13 @@ struct MetricStore: Sendable {
     func units(of metric: Metric) -> [String] { self.entries[metric]?.series.map(\.unit) ?? [] }
 
     /// Aggregates a metric's samples by period, across all units if `unit` is nil.
-    func aggregate(of metric: Metric, unit: String?, _ periods: PeriodGrid, keepsBins: Bool)
+    func aggregate(of metric: Metric, unit: String?, _ periods: AggregationPeriods, keepsBins: Bool)
         -> PeriodAggregates
     {
         let series = self.entries[metric]?.series.filter { unit == nil || $0.unit == unit } ?? []
-        var runs = series.flatMap { $0.slots(periods, keepsBins: keepsBins) }
+        var runs = series.flatMap { $0.timeSlots(in: periods, keepsBins: keepsBins) }
         if series.count > 1 { runs = [runs.joined().sorted { $0.second < $1.second }] }
-        var out: [MetricRollup.Slot] = []
+        var out: [MetricRollup.TimeSlot] = []
         var work = 0
         for run in runs {
             for slot in run {
@@ -121,7 +121,7 @@ struct MetricStore: Sendable {
                 if out.last?.second == start {
                     out[out.count - 1].samples.merge(slot.samples, keepsBins: keepsBins)
                 } else {
-                    out.append(MetricRollup.Slot(second: start, samples: slot.samples))
+                    out.append(MetricRollup.TimeSlot(second: start, samples: slot.samples))
                 }
                 work += 1
                 if keepsBins {
@@ -129,11 +129,11 @@ struct MetricStore: Sendable {
                 }
             }
         }
-        return PeriodAggregates(slots: out, work: work)
+        return PeriodAggregates(slots: out, cost: work)
     }
 
     func aggregate(of stat: MetricStat, from: Int, to: Int) -> PeriodAggregates {
-        let periods = PeriodGrid(from: from, to: to, length: stat.period)
+        let periods = AggregationPeriods(from: from, to: to, length: stat.period)
         let keepsBins = stat.statistic.isPercentile
         return self.aggregate(of: stat.metric, unit: stat.unit, periods, keepsBins: keepsBins)
     }
@@ -142,9 +142,9 @@ struct MetricStore: Sendable {
 /// A metric's samples, summed up by period.
 struct PeriodAggregates {
     /// The periods that have data, the oldest first.
-    var slots: [MetricRollup.Slot]
+    var slots: [MetricRollup.TimeSlot]
     /// The cost in data points read, which can far exceed the number of periods returned.
-    var work: Int
+    var cost: Int
 }
 
 /// One statistic of a metric, period by period.

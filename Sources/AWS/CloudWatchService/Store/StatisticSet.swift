@@ -2,7 +2,7 @@ import Primitives
 
 /// An aggregate of samples from which every statistic can be computed.
 public struct StatisticSet: Equatable, Sendable {
-    private struct Bin: Equatable {
+    private struct HistogramBin: Equatable {
         var value: Double
         var count: Double
     }
@@ -13,7 +13,7 @@ public struct StatisticSet: Equatable, Sendable {
     public private(set) var maximum = 0.0
     /// The histogram in ascending order; empty if all samples are equal or their distribution is
     /// unknown.
-    private var bins: [Bin] = []
+    private var bins: [HistogramBin] = []
 
     public init() {}
 
@@ -41,8 +41,8 @@ public struct StatisticSet: Equatable, Sendable {
         self.init(count: count, sum: sum, minimum: minimum, maximum: maximum)
         guard self.minimum < self.maximum else { return }
         let bins = spread.filter { $0.count > 0 && $0.value.isFinite }
-            .map { Bin(value: $0.value, count: $0.count) }
-        self.bins = Self.compacted(bins.sorted { $0.value < $1.value })
+            .map { HistogramBin(value: $0.value, count: $0.count) }
+        self.bins = Self.compactBins(bins.sorted { $0.value < $1.value })
     }
 
     public mutating func add(_ value: Double, count: Double = 1) {
@@ -59,7 +59,7 @@ public struct StatisticSet: Equatable, Sendable {
             min(self.minimum, other.minimum), max(self.maximum, other.maximum)
         )
         if keepsBins, minimum < maximum, let mine = self.spread, let theirs = other.spread {
-            self.bins = Self.compacted(Self.merged(mine, theirs))
+            self.bins = Self.compactBins(Self.mergeBins(mine, theirs))
         } else if !self.bins.isEmpty {
             self.bins = []
         }
@@ -96,16 +96,16 @@ public struct StatisticSet: Equatable, Sendable {
 
     /// The heap memory used by the bins.
     var heapBytes: Int {
-        self.bins.isEmpty ? 0 : 32 + self.bins.capacity * MemoryLayout<Bin>.stride
+        self.bins.isEmpty ? 0 : 32 + self.bins.capacity * MemoryLayout<HistogramBin>.stride
     }
 
-    private var spread: [Bin]? {
-        if self.minimum == self.maximum { return [Bin(value: self.minimum, count: self.count)] }
+    private var spread: [HistogramBin]? {
+        if self.minimum == self.maximum { return [HistogramBin(value: self.minimum, count: self.count)] }
         return self.bins.isEmpty ? nil : self.bins
     }
 
-    private static func merged(_ left: [Bin], _ right: [Bin]) -> [Bin] {
-        var out: [Bin] = []
+    private static func mergeBins(_ left: [HistogramBin], _ right: [HistogramBin]) -> [HistogramBin] {
+        var out: [HistogramBin] = []
         out.reserveCapacity(max(left.count, right.count))
         var next = 0
         for bin in left {
@@ -119,7 +119,7 @@ public struct StatisticSet: Equatable, Sendable {
         return out
     }
 
-    private static func append(_ bin: Bin, to bins: inout [Bin]) {
+    private static func append(_ bin: HistogramBin, to bins: inout [HistogramBin]) {
         guard bins.last?.value == bin.value else { return bins.append(bin) }
         bins[bins.count - 1].count += bin.count
     }
@@ -127,9 +127,9 @@ public struct StatisticSet: Equatable, Sendable {
     /// Reduces the precision of values until the number of bins is within the limit.
     ///
     /// Already rounded values do not move, so errors do not accumulate across merges.
-    private static func compacted(_ bins: [Bin]) -> [Bin] {
+    private static func compactBins(_ bins: [HistogramBin]) -> [HistogramBin] {
         guard bins.count > MonitoringLimits.binsMax else { return bins }
-        func rounded(_ bin: Bin, _ dropped: UInt64) -> Double {
+        func roundedValue(_ bin: HistogramBin, _ dropped: UInt64) -> Double {
             Double(bitPattern: (bin.value.bitPattern &+ 1 << (dropped - 1)) & (.max << dropped))
         }
         // Counting is much cheaper than building, and a day's percentile comes here 1,440 times.
@@ -137,13 +137,13 @@ public struct StatisticSet: Equatable, Sendable {
         while count > MonitoringLimits.binsMax {
             (dropped, count) = (dropped + 1, 1)
             for index in 1..<bins.count {
-                count += rounded(bins[index], dropped) == rounded(bins[index - 1], dropped) ? 0 : 1
+                count += roundedValue(bins[index], dropped) == roundedValue(bins[index - 1], dropped) ? 0 : 1
             }
         }
-        var out: [Bin] = []
+        var out: [HistogramBin] = []
         out.reserveCapacity(count)
         for bin in bins {
-            self.append(Bin(value: rounded(bin, dropped), count: bin.count), to: &out)
+            self.append(HistogramBin(value: roundedValue(bin, dropped), count: bin.count), to: &out)
         }
         return out
     }
@@ -152,30 +152,30 @@ public struct StatisticSet: Equatable, Sendable {
 extension StatisticSet {
     /// Appends a compact, lossless encoding; the percentile bins go to a separate writer.
     func encode(into writer: inout ByteWriter, bins: inout ByteWriter) {
-        writer.compactDouble(self.count)
-        writer.compactDouble(self.sum)
-        writer.compactDouble(self.minimum)
-        writer.compactDouble(self.maximum)
-        bins.varint(UInt64(self.bins.count))
+        writer.writeCompactDouble(self.count)
+        writer.writeCompactDouble(self.sum)
+        writer.writeCompactDouble(self.minimum)
+        writer.writeCompactDouble(self.maximum)
+        bins.writeVarint(UInt64(self.bins.count))
         for bin in self.bins {
-            bins.compactDouble(bin.value)
-            bins.compactDouble(bin.count)
+            bins.writeCompactDouble(bin.value)
+            bins.writeCompactDouble(bin.count)
         }
     }
 
     /// Reads an encoded set without its bins.
     init(decoding reader: inout ByteReader) throws(DecodingError) {
-        (self.count, self.sum) = (try reader.compactDouble(), try reader.compactDouble())
-        (self.minimum, self.maximum) = (try reader.compactDouble(), try reader.compactDouble())
+        (self.count, self.sum) = (try reader.readCompactDouble(), try reader.readCompactDouble())
+        (self.minimum, self.maximum) = (try reader.readCompactDouble(), try reader.readCompactDouble())
     }
 
     /// Reads the bins of a decoded set.
     mutating func decodeBins(from reader: inout ByteReader) throws(DecodingError) {
-        let count = try reader.count()
+        let count = try reader.readCount()
         if count > 0 { self.bins.reserveCapacity(count) }
         for _ in 0..<count {
-            let value = try reader.compactDouble()
-            self.bins.append(Bin(value: value, count: try reader.compactDouble()))
+            let value = try reader.readCompactDouble()
+            self.bins.append(HistogramBin(value: value, count: try reader.readCompactDouble()))
         }
     }
 }

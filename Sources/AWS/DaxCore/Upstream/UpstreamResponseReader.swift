@@ -6,24 +6,24 @@ import JSON
 public struct UpstreamResponseReader {
     /// Parses a response; an unreadable one becomes an internal error, because the outcome is
     /// unknown.
-    public static func outcome(of operation: Operation, status: Int, body: [UInt8])
+    public static func parseOutcome(of operation: Operation, status: Int, body: [UInt8])
         -> Result<OperationResponse, ServiceError>
     {
-        guard status == 200 else { return .failure(self.error(status: status, body: body)) }
+        guard status == 200 else { return .failure(self.parseError(status: status, body: body)) }
         let response = body.withUnsafeBufferPointer { bytes in
             var reader = UpstreamResponseReader(json: JSONReader(bytes))
-            return try? reader.response(to: operation)
+            return try? reader.readResponse(to: operation)
         }
         return response.map { .success($0) } ?? .failure(.internalServer)
     }
 
-    public static func error(status: Int, body: [UInt8]) -> ServiceError {
+    public static func parseError(status: Int, body: [UInt8]) -> ServiceError {
         let json = (try? JSONValue(parsing: body)) ?? .null
         let type = json.errorName ?? ""
         let kind = ServiceError.Kind.allCases.first { $0.typeName.hasSuffix("#" + type) }
         let message = json.errorMessage ?? ""
         let item = { (json: JSONValue) in
-            json["Item"].flatMap { try? ItemJSON.read($0.serialized()) }
+            json["Item"].flatMap { try? ItemJSON.parseItem($0.serialized()) }
         }
         let fallback: ServiceError.Kind = status < 500 ? .validation : .internalServer
         var error = ServiceError(kind ?? fallback, message, item: item(json))
@@ -38,32 +38,32 @@ public struct UpstreamResponseReader {
     /// The members that hold no items, or only keys.
     private var metadata = JSONValue.object([])
 
-    private mutating func response(to operation: Operation) throws -> OperationResponse {
+    private mutating func readResponse(to operation: Operation) throws -> OperationResponse {
         var (item, items, slots): (Item?, [Item]?, [Item?]) = (nil, nil, [])
         var batch = BatchGetItemResponse(results: [])
         var writes: [BatchWriteTable] = []
-        try self.members { reader, name in
+        try self.forEachMember { reader, name in
             switch (name, operation) {
-            case ("Item", _), ("Attributes", _), ("LastEvaluatedKey", _): item = try reader.item()
-            case ("Items", _): items = try reader.list { try $0.item() }
+            case ("Item", _), ("Attributes", _), ("LastEvaluatedKey", _): item = try reader.readItem()
+            case ("Items", _): items = try reader.readList { try $0.readItem() }
             case ("Responses", .transactGetItems):
-                slots = try reader.list { try $0.member("Item") { try $0.item() } }
+                slots = try reader.readList { try $0.readMember("Item") { try $0.readItem() } }
             case ("Responses", _):
-                try reader.members {
+                try reader.forEachMember {
                     batch.results.append(
-                        BatchGetResult(table: $1, items: try $0.list { try $0.item() })
+                        BatchGetResult(table: $1, items: try $0.readList { try $0.readItem() })
                     )
                 }
             case ("UnprocessedKeys", .batchGetItem(let request)):
-                try reader.members { reader, name in
+                try reader.forEachMember { reader, name in
                     var table = request.tables.first { $0.table == name }
-                    table?.keys = try reader.member("Keys") { try $0.list { try $0.item() } } ?? []
+                    table?.keys = try reader.readMember("Keys") { try $0.readList { try $0.readItem() } } ?? []
                     batch.unprocessed += table.map { [$0] } ?? []
                 }
             case ("UnprocessedItems", _):
-                try reader.members {
+                try reader.forEachMember {
                     writes.append(
-                        BatchWriteTable(table: $1, writes: try $0.list { try $0.readBatchWrite() })
+                        BatchWriteTable(table: $1, writes: try $0.readList { try $0.readBatchWrite() })
                     )
                 }
             default:
@@ -71,22 +71,22 @@ public struct UpstreamResponseReader {
                 reader.metadata[name] = value
             }
         }
-        try self.json.finish()
+        try self.json.expectEndOfInput()
         let reported = self.metadata["ConsumedCapacity"]
-        let consumed = (reported?.array ?? reported.map { [$0] } ?? []).map(Self.capacity)
+        let consumed = (reported?.array ?? reported.map { [$0] } ?? []).map(Self.parseConsumedCapacity)
         let metrics = self.metadata["ItemCollectionMetrics"]
         let collections = { () throws in
             try (metrics?.members ?? []).map {
-                TableCollections(
+                TableItemCollectionSizes(
                     table: $0.name,
-                    sizes: try ($0.value.array ?? []).map(Self.collection)
+                    sizes: try ($0.value.array ?? []).map(Self.parseCollectionSize)
                 )
             }
         }
         switch operation {
         case .getItem: return .getItem(GetItemResponse(item: item, consumed: consumed.first))
         case .write:
-            let size = try metrics.map(Self.collection)
+            let size = try metrics.map(Self.parseCollectionSize)
             return .itemChanged(.init(attributes: item, consumed: consumed.first, collection: size))
         case .batchGetItem:
             batch.consumed = consumed
@@ -99,13 +99,13 @@ public struct UpstreamResponseReader {
         case .transactGetItems: return .transactGetItems(.init(items: slots, consumed: consumed))
         case .transactWriteItems:
             return .transactWriteItems(.init(consumed: consumed, collections: try collections()))
-        case .query, .scan: return .page(self.page(items, item, consumed.first))
+        case .query, .scan: return .page(self.makePage(items: items, lastKey: item, consumed: consumed.first))
         case .statement, .table, .stream, .load, .immediate, .searchVectors:
             preconditionFailure("a host passes these on as they came")
         }
     }
 
-    private func page(_ items: [Item]?, _ last: Item?, _ consumed: ConsumedCapacity?)
+    private func makePage(items: [Item]?, lastKey last: Item?, consumed: ConsumedCapacity?)
         -> PageResponse
     {
         PageResponse(
@@ -119,69 +119,69 @@ public struct UpstreamResponseReader {
 
     private mutating func readBatchWrite() throws -> BatchWrite {
         var write: BatchWrite?
-        try self.members { reader, name in
+        try self.forEachMember { reader, name in
             if name == "PutRequest" {
-                write = try reader.member("Item") { .put(try $0.item()) }
+                write = try reader.readMember("Item") { .put(try $0.readItem()) }
             } else {
-                write = try reader.member("Key") { .delete(key: try $0.item()) }
+                write = try reader.readMember("Key") { .delete(key: try $0.readItem()) }
             }
         }
         guard let write else { throw ServiceError.internalServer }
         return write
     }
 
-    private static func capacity(_ json: JSONValue) -> ConsumedCapacity {
-        func halfUnits(_ json: JSONValue) -> Int {
+    private static func parseConsumedCapacity(_ json: JSONValue) -> ConsumedCapacity {
+        func parseHalfUnits(_ json: JSONValue) -> Int {
             let units = json["CapacityUnits"]?.numberText.flatMap { Double($0) } ?? 0
             return Int(exactly: (max(0, units) * 2).rounded()) ?? 0
         }
-        func shares(_ name: String) -> [IndexCapacity] {
+        func parseIndexCapacities(_ name: String) -> [IndexCapacity] {
             (json[name]?.members ?? []).map {
-                IndexCapacity(index: $0.name, halfUnits: halfUnits($0.value))
+                IndexCapacity(index: $0.name, halfUnits: parseHalfUnits($0.value))
             }
         }
         var consumed = ConsumedCapacity(
             table: json["TableName"]?.string ?? "",
-            halfUnits: halfUnits(json)
+            halfUnits: parseHalfUnits(json)
         )
         if json["ReadCapacityUnits"] != nil { consumed.kind = .read }
         if json["WriteCapacityUnits"] != nil { consumed.kind = .write }
         consumed.reportsTableShare = json["Table"] != nil
-        consumed.tableHalfUnits = json["Table"].map(halfUnits)
-        consumed.locals = shares("LocalSecondaryIndexes")
-        consumed.globals = shares("GlobalSecondaryIndexes")
+        consumed.tableHalfUnits = json["Table"].map(parseHalfUnits)
+        consumed.locals = parseIndexCapacities("LocalSecondaryIndexes")
+        consumed.globals = parseIndexCapacities("GlobalSecondaryIndexes")
         return consumed
     }
 
-    private static func collection(_ json: JSONValue) throws -> ItemCollectionSize {
+    private static func parseCollectionSize(_ json: JSONValue) throws -> ItemCollectionSize {
         let lower = json["SizeEstimateRangeGB"]?.array?.first?.numberText.flatMap { Double($0) }
         return ItemCollectionSize(
-            key: try ItemJSON.read((json["ItemCollectionKey"] ?? .null).serialized()),
+            key: try ItemJSON.parseItem((json["ItemCollectionKey"] ?? .null).serialized()),
             bytes: UInt64(UInt32(exactly: lower ?? 0) ?? 0) << 30
         )
     }
 
     // MARK: JSON
 
-    private mutating func item() throws -> Item { try ItemJSON.read(&self.json) }
+    private mutating func readItem() throws -> Item { try ItemJSON.readItem(&self.json) }
 
-    private mutating func members(_ read: (inout Self, String) throws -> Void) throws {
+    private mutating func forEachMember(_ read: (inout Self, String) throws -> Void) throws {
         try self.json.beginObject()
-        while let name = try self.json.nextName() { try read(&self, self.json.string(of: name)) }
+        while let name = try self.json.nextName() { try read(&self, self.json.decodeString(name)) }
     }
 
     /// Reads one member of an object and skips the others.
-    private mutating func member<Value>(_ wanted: String, _ read: (inout Self) throws -> Value)
+    private mutating func readMember<Value>(_ wanted: String, _ read: (inout Self) throws -> Value)
         throws -> Value?
     {
         var value: Value?
-        try self.members { reader, name in
-            if name == wanted { value = try read(&reader) } else { try reader.json.skip() }
+        try self.forEachMember { reader, name in
+            if name == wanted { value = try read(&reader) } else { try reader.json.skipValue() }
         }
         return value
     }
 
-    private mutating func list<Value>(_ read: (inout Self) throws -> Value) throws -> [Value] {
+    private mutating func readList<Value>(_ read: (inout Self) throws -> Value) throws -> [Value] {
         var values: [Value] = []
         try self.json.beginArray()
         while try self.json.nextElement() { values.append(try read(&self)) }

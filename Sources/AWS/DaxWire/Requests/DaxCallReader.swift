@@ -7,7 +7,7 @@ import Expressions
 /// It rejects only invalid requests that the cache would otherwise serve, and those that would use
 /// unbounded memory.
 struct DaxCallReader {
-    typealias Schemas = (String) -> KeySchema?
+    typealias KeySchemaLookup = (String) -> KeySchema?
 
     /// The maximum number of keys in a batch read or a transaction.
     static let keysMax = 100
@@ -15,27 +15,27 @@ struct DaxCallReader {
     /// The total size limit of expressions and their values, which expand greatly in memory.
     private static let expressionBytesMax = 5 << 20
 
-    private(set) var parts: [DaxCall.Part] = []
+    private(set) var parts: [DaxCall.TableContext] = []
     private var cursor: CBORCursor
-    private let lists: AttributeLists
+    private let lists: AttributeListRegistry
     private var expressionBytes = 0
 
-    init(_ cursor: CBORCursor, _ lists: AttributeLists) {
+    init(_ cursor: CBORCursor, _ lists: AttributeListRegistry) {
         self.cursor = cursor
         self.lists = lists
     }
 
-    mutating func operation(_ method: DaxMethod, _ schemas: Schemas) throws(ServiceError)
+    mutating func readOperation(_ method: DaxMethod, _ schemas: KeySchemaLookup) throws(ServiceError)
         -> Operation
     {
         switch method {
-        case .getItem: .getItem(try self.getItem(schemas))
+        case .getItem: .getItem(try self.readGetItem(schemas))
         case .putItem, .deleteItem, .updateItem: .write(try self.readItemWrite(method, schemas))
         case .query, .scan: try self.readQueryOrScan(method, schemas)
-        case .batchGetItem: .batchGetItem(try self.batchGet(schemas))
-        case .batchWriteItem: .batchWriteItem(try self.batchWrite(schemas))
-        case .transactGetItems: .transactGetItems(try self.transactGet(schemas))
-        case .transactWriteItems: .transactWriteItems(try self.transactWrite(schemas))
+        case .batchGetItem: .batchGetItem(try self.readBatchGet(schemas))
+        case .batchWriteItem: .batchWriteItem(try self.readBatchWrite(schemas))
+        case .transactGetItems: .transactGetItems(try self.readTransactGet(schemas))
+        case .transactWriteItems: .transactWriteItems(try self.readTransactWrite(schemas))
         case .authorizeConnection, .endpoints, .defineKeySchema, .defineAttributeListId,
             .defineAttributeList:
             throw .malformed
@@ -46,11 +46,11 @@ struct DaxCallReader {
         .validation("Too many items requested for the \(method.name) call")
     }
 
-    private mutating func beginPart(_ table: String, _ schemas: Schemas) throws(ServiceError)
+    private mutating func addTableContext(_ table: String, _ schemas: KeySchemaLookup) throws(ServiceError)
         -> KeySchema
     {
         guard let schema = schemas(table) else { throw .requestedResourceNotFound }
-        self.parts.append(DaxCall.Part(table: table, schema: schema))
+        self.parts.append(DaxCall.TableContext(table: table, schema: schema))
         return schema
     }
 
@@ -71,26 +71,26 @@ struct DaxCallReader {
 
     // MARK: One table
 
-    private mutating func getItem(_ schemas: Schemas) throws(ServiceError) -> GetItemRequest {
-        let table = try self.cursor.table(.bytes)
-        let schema = try self.beginPart(table, schemas)
-        var get = GetItemRequest(table: table, key: try self.cursor.key(schema))
-        let options = try DaxOptions(&self.cursor)
+    private mutating func readGetItem(_ schemas: KeySchemaLookup) throws(ServiceError) -> GetItemRequest {
+        let table = try self.cursor.readTableName(.bytes)
+        let schema = try self.addTableContext(table, schemas)
+        var get = GetItemRequest(table: table, key: try self.cursor.readKeyedItem(schema))
+        let options = try DaxRequestOptions(&self.cursor)
         get.consistentRead = options.consistentRead
         get.returnConsumedCapacity = options.capacity
         try self.setProjection(options.projection)
         return get
     }
 
-    private mutating func readItemWrite(_ method: DaxMethod, _ schemas: Schemas) throws(ServiceError)
+    private mutating func readItemWrite(_ method: DaxMethod, _ schemas: KeySchemaLookup) throws(ServiceError)
         -> ItemWrite
     {
-        let table = try self.cursor.table(.bytes)
-        let schema = try self.beginPart(table, schemas)
+        let table = try self.cursor.readTableName(.bytes)
+        let schema = try self.addTableContext(table, schemas)
         var key = try self.cursor.skip()
-        let others = method == .putItem ? CBORCursor(try self.cursor.string(.bytes)) : nil
-        let item = try key.key(schema, others: others.map { ($0, self.lists) })
-        let options = try DaxOptions(&self.cursor)
+        let others = method == .putItem ? CBORCursor(try self.cursor.readString(.bytes)) : nil
+        let item = try key.readKeyedItem(schema, attributes: others.map { ($0, self.lists) })
+        let options = try DaxRequestOptions(&self.cursor)
         let kind: WriteKind = method == .putItem ? .put : method == .deleteItem ? .delete : .update
         var write = try self.makeWrite(kind, table: table, item: item, condition: options.condition, update: options.update)
         write.options.returnValues = options.returnValues
@@ -120,30 +120,30 @@ struct DaxCallReader {
             switch kind {
             case .put: .put(item)
             case .delete: .delete(key: item)
-            case .update: .update(key: item, try expressions.read(.update, update))
+            case .update: .update(key: item, try expressions.renderExpression(.update, from: update))
             case .check: .check(key: item)
             }
         var write = ItemWrite(table: table, action: action)
-        write.options.condition = try expressions.read(.condition, condition)
+        write.options.condition = try expressions.renderExpression(.condition, from: condition)
         write.options.bindings = expressions.bindings
         return write
     }
 
-    private mutating func readQueryOrScan(_ method: DaxMethod, _ schemas: Schemas) throws(ServiceError)
+    private mutating func readQueryOrScan(_ method: DaxMethod, _ schemas: KeySchemaLookup) throws(ServiceError)
         -> Operation
     {
-        let table = try self.cursor.table(.bytes)
-        let schema = try self.beginPart(table, schemas)
-        let keyTree = method == .query ? try self.cursor.nested() : nil
-        var options = try DaxOptions(&self.cursor)
+        let table = try self.cursor.readTableName(.bytes)
+        let schema = try self.addTableContext(table, schemas)
+        let keyTree = method == .query ? try self.cursor.readEmbeddedCBOR() : nil
+        var options = try DaxRequestOptions(&self.cursor)
         try self.chargeExpressionBytes(keyTree, options.filter)
         var expressions = DaxExpressionPrinter()
-        let keyCondition = try expressions.read(.keyCondition, keyTree)
-        let filter = try expressions.read(.filter, options.filter)
-        let projection = try self.setProjection(options.projection)?.attributes(&expressions)
+        let keyCondition = try expressions.renderExpression(.keyCondition, from: keyTree)
+        let filter = try expressions.renderExpression(.filter, from: options.filter)
+        let projection = try self.setProjection(options.projection)?.topLevelExpression(using: &expressions)
         let start =
             options.index == nil
-            ? try options.startKey?.key(schema) : try options.startKey?.indexKey()
+            ? try options.startKey?.readKeyedItem(schema) : try options.startKey?.readIndexKey()
         guard method == .query else {
             var scan = ScanRequest(table: table)
             (scan.index, scan.select, scan.limit) = (options.index, options.select, options.limit)
@@ -151,7 +151,7 @@ struct DaxCallReader {
             scan.bindings = expressions.bindings
             scan.consistentRead = options.consistentRead
             scan.returnConsumedCapacity = options.capacity
-            scan.segment = try options.segment()
+            scan.segment = try options.scanSegment()
             return .scan(scan)
         }
         var query = QueryRequest(table: table, keyCondition: keyCondition)
@@ -167,59 +167,59 @@ struct DaxCallReader {
     // MARK: Batches
 
     /// Begins the part of a table that a batch has not named yet.
-    private mutating func beginTable(_ schemas: Schemas) throws(ServiceError) -> (String, KeySchema)
+    private mutating func readBatchTable(_ schemas: KeySchemaLookup) throws(ServiceError) -> (String, KeySchema)
     {
-        let table = try self.cursor.table(.text)
+        let table = try self.cursor.readTableName(.text)
         guard self.parts.count < Self.keysMax, !self.parts.contains(where: { $0.table == table })
         else { throw .malformed }
-        return (table, try self.beginPart(table, schemas))
+        return (table, try self.addTableContext(table, schemas))
     }
 
     /// Reads a BatchGetItem request, which has `[is strong, projection, keys]` for each table.
-    private mutating func batchGet(_ schemas: Schemas) throws(ServiceError) -> BatchGetItemRequest {
+    private mutating func readBatchGet(_ schemas: KeySchemaLookup) throws(ServiceError) -> BatchGetItemRequest {
         var batch = BatchGetItemRequest(tables: [])
-        var (tables, total) = (try self.cursor.begin(.map), 0)
+        var (tables, total) = (try self.cursor.beginContainer(.map), 0)
         while self.cursor.hasNext(&tables) {
-            let (name, schema) = try self.beginTable(schemas)
+            let (name, schema) = try self.readBatchTable(schemas)
             var table = BatchGetTable(table: name, keys: [])
-            guard try self.cursor.begin(.array) == 3 else { throw .malformed }
-            if try self.cursor.flag() { table.consistentRead = true }
-            try self.setProjection(self.cursor.nested())
-            var keys = try self.cursor.begin(.array)
+            guard try self.cursor.beginContainer(.array) == 3 else { throw .malformed }
+            if try self.cursor.readBool() { table.consistentRead = true }
+            try self.setProjection(self.cursor.readEmbeddedCBOR())
+            var keys = try self.cursor.beginContainer(.array)
             while self.cursor.hasNext(&keys) {
                 total += 1
                 guard total <= Self.keysMax else { throw Self.tooManyItems(.batchGetItem) }
-                table.keys.append(try self.cursor.key(schema))
+                table.keys.append(try self.cursor.readKeyedItem(schema))
             }
             batch.tables.append(table)
         }
-        batch.returnConsumedCapacity = try DaxOptions(&self.cursor).capacity
+        batch.returnConsumedCapacity = try DaxRequestOptions(&self.cursor).capacity
         return batch
     }
 
     /// Reads a BatchWriteItem request, where each key precedes its attributes, or null for a
     /// delete.
-    private mutating func batchWrite(_ schemas: Schemas) throws(ServiceError)
+    private mutating func readBatchWrite(_ schemas: KeySchemaLookup) throws(ServiceError)
         -> BatchWriteItemRequest
     {
         var batch = BatchWriteItemRequest(tables: [])
-        var (tables, total) = (try self.cursor.begin(.map), 0)
+        var (tables, total) = (try self.cursor.beginContainer(.map), 0)
         while self.cursor.hasNext(&tables) {
-            let (name, schema) = try self.beginTable(schemas)
+            let (name, schema) = try self.readBatchTable(schemas)
             var table = BatchWriteTable(table: name, writes: [])
-            var elements = try self.cursor.begin(.array)
+            var elements = try self.cursor.beginContainer(.array)
             while self.cursor.hasNext(&elements) {
                 total += 1
                 guard total <= Self.writesMax else { throw Self.tooManyItems(.batchWriteItem) }
                 var key = try self.cursor.skip()
                 guard self.cursor.hasNext(&elements) else { throw .malformed }
-                let others = try self.cursor.nested()
-                let item = try key.key(schema, others: others.map { ($0, self.lists) })
+                let others = try self.cursor.readEmbeddedCBOR()
+                let item = try key.readKeyedItem(schema, attributes: others.map { ($0, self.lists) })
                 table.writes.append(others == nil ? .delete(key: item) : .put(item))
             }
             batch.tables.append(table)
         }
-        let options = try DaxOptions(&self.cursor)
+        let options = try DaxRequestOptions(&self.cursor)
         batch.returnConsumedCapacity = options.capacity
         batch.returnsCollectionSizes = options.returnsCollectionSizes
         return batch
@@ -234,7 +234,7 @@ struct DaxCallReader {
         if let expected, self.cursor.consume(CBORMarker.null) {
             return Array(repeating: nil, count: expected)
         }
-        var (count, cells) = (try self.cursor.begin(.array), [CBORCursor?]())
+        var (count, cells) = (try self.cursor.beginContainer(.array), [CBORCursor?]())
         while self.cursor.hasNext(&count) {
             guard cells.count < Self.keysMax else { throw Self.tooManyItems(method) }
             cells.append(self.cursor.consume(CBORMarker.null) ? nil : try self.cursor.skip())
@@ -243,7 +243,7 @@ struct DaxCallReader {
         return cells
     }
 
-    private mutating func transactGet(_ schemas: Schemas) throws(ServiceError)
+    private mutating func readTransactGet(_ schemas: KeySchemaLookup) throws(ServiceError)
         -> TransactGetItemsRequest
     {
         var tables = try self.readPerActionArgument(.transactGetItems)
@@ -251,22 +251,22 @@ struct DaxCallReader {
         var projections = try self.readPerActionArgument(.transactGetItems, count: tables.count)
         var transaction = TransactGetItemsRequest(gets: [])
         for index in tables.indices {
-            guard let table = try tables[index]?.table(.bytes),
-                let key = try keys[index]?.key(self.beginPart(table, schemas))
+            guard let table = try tables[index]?.readTableName(.bytes),
+                let key = try keys[index]?.readKeyedItem(self.addTableContext(table, schemas))
             else { throw .malformed }
             var get = TransactGet(table: table, key: key)
             var expressions = DaxExpressionPrinter()
-            get.projection = try self.setProjection(projections[index]?.nested())?.attributes(
-                &expressions
+            get.projection = try self.setProjection(projections[index]?.readEmbeddedCBOR())?.topLevelExpression(
+                using: &expressions
             )
             get.bindings = expressions.bindings
             transaction.gets.append(get)
         }
-        transaction.returnConsumedCapacity = try DaxOptions(&self.cursor).capacity
+        transaction.returnConsumedCapacity = try DaxRequestOptions(&self.cursor).capacity
         return transaction
     }
 
-    private mutating func transactWrite(_ schemas: Schemas) throws(ServiceError)
+    private mutating func readTransactWrite(_ schemas: KeySchemaLookup) throws(ServiceError)
         -> TransactWriteItemsRequest
     {
         var kinds = try self.readPerActionArgument(.transactWriteItems)
@@ -277,21 +277,21 @@ struct DaxCallReader {
         var (onFailure, conditions, updates) = (columns[4], columns[5], columns[6])
         var transaction = TransactWriteItemsRequest(actions: [])
         for index in kinds.indices {
-            let others = try values[index]?.nested().map { ($0, self.lists) }
-            guard let kind = try (kinds[index]?.int()).flatMap(WriteKind.init),
+            let others = try values[index]?.readEmbeddedCBOR().map { ($0, self.lists) }
+            guard let kind = try (kinds[index]?.readInt()).flatMap(WriteKind.init),
                 (kind == .put) == (others != nil),
-                let table = try tables[index]?.table(.bytes),
-                let item = try keys[index]?.key(self.beginPart(table, schemas), others: others)
+                let table = try tables[index]?.readTableName(.bytes),
+                let item = try keys[index]?.readKeyedItem(self.addTableContext(table, schemas), attributes: others)
             else { throw .malformed }
             let (condition, update) = (
-                try conditions[index]?.nested(), try updates[index]?.nested()
+                try conditions[index]?.readEmbeddedCBOR(), try updates[index]?.readEmbeddedCBOR()
             )
             var write = try self.makeWrite(kind, table: table, item: item, condition: condition, update: update)
             write.options.returnsItemOnConditionFailure =
-                try onFailure[index]?.choice([false, true], from: 1) ?? false
+                try onFailure[index]?.readEnum([false, true], from: 1) ?? false
             transaction.actions.append(write)
         }
-        let options = try DaxOptions(&self.cursor)
+        let options = try DaxRequestOptions(&self.cursor)
         transaction.token = options.token
         transaction.returnConsumedCapacity = options.capacity
         transaction.returnsCollectionSizes = options.returnsCollectionSizes

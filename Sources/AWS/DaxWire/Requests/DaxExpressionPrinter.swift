@@ -50,29 +50,29 @@ struct DaxExpressionPrinter {
     }
 
     /// Reads `[1, tree, values]`.
-    mutating func read(_ kind: ExpressionKind, _ bytes: CBORCursor?) throws(ServiceError)
+    mutating func renderExpression(_ kind: ExpressionKind, from bytes: CBORCursor?) throws(ServiceError)
         -> [UInt8]?
     {
         guard var cursor = bytes else { return nil }
         (self.kind, self.text, self.used) = (kind, [], [])
-        guard cursor.remaining > 0 else { throw self.invalid("The expression can not be empty;") }
-        guard try cursor.begin(.array) == 3, try cursor.int() == 1 else { throw .malformed }
+        guard cursor.remaining > 0 else { throw self.invalidExpression("The expression can not be empty;") }
+        guard try cursor.beginContainer(.array) == 3, try cursor.readInt() == 1 else { throw .malformed }
         if kind == .update {
             try self.appendUpdateActions(&cursor)
         } else {
             try self.appendNode(&cursor, depth: 0)
         }
-        var (count, index) = (try cursor.begin(.array), 0)
+        var (count, index) = (try cursor.beginContainer(.array), 0)
         while cursor.hasNext(&count) {
             defer { index += 1 }
             guard self.used.contains(index) else {
                 try cursor.skip()
                 continue
             }
-            var writer = ValueWriter()
-            try cursor.value(into: &writer)
+            var writer = PackedValueWriter()
+            try cursor.readValue(into: &writer)
             let binding = ValueBinding(
-                placeholder: Self.placeholder(.value, self.valuesStart + index),
+                placeholder: Self.makePlaceholder(.value, number: self.valuesStart + index),
                 value: writer.finishValue().unpacked()
             )
             self.values.append(binding)
@@ -83,11 +83,11 @@ struct DaxExpressionPrinter {
     }
 
     /// The text of a projection.
-    mutating func projection(_ paths: [[PathStep]]) throws(ServiceError) -> [UInt8] {
+    mutating func renderProjection(_ paths: [[DaxDocumentPathStep]]) throws(ServiceError) -> [UInt8] {
         (self.kind, self.text) = (.projection, [])
         for path in paths {
-            if !self.text.isEmpty { try self.append(",") }
-            try self.append(path)
+            if !self.text.isEmpty { try self.appendText(",") }
+            try self.appendPath(path)
         }
         return self.text
     }
@@ -95,7 +95,7 @@ struct DaxExpressionPrinter {
     /// Prints the actions of an update, grouped into one clause per kind.
     private mutating func appendUpdateActions(_ cursor: inout CBORCursor) throws(ServiceError) {
         var clauses: [(action: Operator, text: [UInt8])] = []
-        var count = try cursor.begin(.array)
+        var count = try cursor.beginContainer(.array)
         while cursor.hasNext(&count) {
             let (action, arguments) = try Self.readOperator(&cursor)
             guard [.set, .add, .delete, .remove].contains(action),
@@ -104,8 +104,8 @@ struct DaxExpressionPrinter {
             let offset = clauses.firstIndex { $0.action == action } ?? clauses.count
             if offset == clauses.count { clauses.append((action, [])) }
             self.text = clauses[offset].text
-            try self.append(self.text.isEmpty ? action.spelling : ",")
-            try self.appendList(arguments, action == .set ? "=" : " ", &cursor, depth: 0)
+            try self.appendText(self.text.isEmpty ? action.spelling : ",")
+            try self.appendList(count: arguments, separator: action == .set ? "=" : " ", from: &cursor, depth: 0)
             clauses[offset].text = self.text
         }
         self.text = Array(clauses.map(\.text).joined(separator: " ".utf8))
@@ -116,106 +116,106 @@ struct DaxExpressionPrinter {
         throws(ServiceError)
     {
         guard depth < Self.depthMax else {
-            throw self.invalid("The expression contains too many operators")
+            throw self.invalidExpression("The expression contains too many operators")
         }
         let (node, count) = try Self.readOperator(&cursor)
         let depth = depth + 1
-        if node.precedence < precedence { try self.append("(") }
+        if node.precedence < precedence { try self.appendText("(") }
         switch (node, count) {
-        case (.path, 1...): try self.append(PathStep.read(count, &cursor))
+        case (.path, 1...): try self.appendPath(DaxDocumentPathStep.readPath(count: count, from: &cursor))
         case (.value, 1):
-            let index = try cursor.int()
+            let index = try cursor.readInt()
             guard (0..<ExpressionLimits.textBytesMax).contains(index) else { throw .malformed }
             self.used.insert(index)
-            self.text += Self.placeholder(.value, self.valuesStart + index)
+            self.text += Self.makePlaceholder(.value, number: self.valuesStart + index)
         case (.and, 2), (.or, 2):
             try self.appendNode(&cursor, depth: depth, precedence: node.precedence)
-            try self.append(node.spelling)
+            try self.appendText(node.spelling)
             try self.appendNode(&cursor, depth: depth, precedence: node.precedence + 1)
         case (.not, 1):
-            try self.append(node.spelling)
+            try self.appendText(node.spelling)
             try self.appendNode(&cursor, depth: depth, precedence: node.precedence)
         case (.equal, 2), (.notEqual, 2), (.less, 2), (.greaterOrEqual, 2), (.greater, 2),
             (.lessOrEqual, 2), (.plus, 2), (.minus, 2):
-            try self.appendList(2, node.spelling, &cursor, depth: depth)
+            try self.appendList(count: 2, separator: node.spelling, from: &cursor, depth: depth)
         case (.between, 3):
             try self.appendNode(&cursor, depth: depth)
-            try self.append(node.spelling)
-            try self.appendList(2, Operator.and.spelling, &cursor, depth: depth)
+            try self.appendText(node.spelling)
+            try self.appendList(count: 2, separator: Operator.and.spelling, from: &cursor, depth: depth)
         case (.isIn, 2):
             try self.appendNode(&cursor, depth: depth)
-            try self.appendCall(node, cursor.begin(.array), &cursor, depth: depth)
+            try self.appendCall(node, argumentCount: cursor.beginContainer(.array), from: &cursor, depth: depth)
         case (.exists, _), (.notExists, _), (.type, _), (.beginsWith, _), (.contains, _),
             (.size, _), (.ifNotExists, _), (.listAppend, _):
-            try self.appendCall(node, count, &cursor, depth: depth)
+            try self.appendCall(node, argumentCount: count, from: &cursor, depth: depth)
         default: throw .malformed
         }
-        if node.precedence < precedence { try self.append(")") }
+        if node.precedence < precedence { try self.appendText(")") }
     }
 
     private mutating func appendCall(
         _ name: Operator,
-        _ count: Int,
-        _ cursor: inout CBORCursor,
+        argumentCount count: Int,
+        from cursor: inout CBORCursor,
         depth: Int
     )
         throws(ServiceError)
     {
-        try self.append(name.spelling + "(")
-        try self.appendList(count, ",", &cursor, depth: depth)
-        try self.append(")")
+        try self.appendText(name.spelling + "(")
+        try self.appendList(count: count, separator: ",", from: &cursor, depth: depth)
+        try self.appendText(")")
     }
 
     private mutating func appendList(
-        _ count: Int,
-        _ separator: String,
-        _ cursor: inout CBORCursor,
+        count: Int,
+        separator: String,
+        from cursor: inout CBORCursor,
         depth: Int
     )
         throws(ServiceError)
     {
         var (count, isFirst) = (count, true)
         while cursor.hasNext(&count) {
-            if !isFirst { try self.append(separator) }
+            if !isFirst { try self.appendText(separator) }
             try self.appendNode(&cursor, depth: depth)
             isFirst = false
         }
     }
 
     private static func readOperator(_ cursor: inout CBORCursor) throws(ServiceError) -> (Operator, Int) {
-        let count = try cursor.begin(.array)
-        guard count > 0, let node = Operator(rawValue: try cursor.int()) else { throw .malformed }
+        let count = try cursor.beginContainer(.array)
+        guard count > 0, let node = Operator(rawValue: try cursor.readInt()) else { throw .malformed }
         return (node, count - 1)
     }
 
-    private mutating func append(_ path: [PathStep]) throws(ServiceError) {
+    private mutating func appendPath(_ path: [DaxDocumentPathStep]) throws(ServiceError) {
         for (offset, step) in path.enumerated() {
             switch step {
-            case .position(let position): try self.append("[\(position)]")
+            case .position(let position): try self.appendText("[\(position)]")
             case .name(let name):
                 let number = self.nameNumbers[name] ?? self.nameNumbers.count
-                let placeholder = Self.placeholder(.path, number)
+                let placeholder = Self.makePlaceholder(.path, number: number)
                 if self.nameNumbers.updateValue(number, forKey: name) == nil {
                     self.names.append(NameBinding(placeholder: placeholder, name: name))
                 }
-                if offset > 0 { try self.append(".") }
+                if offset > 0 { try self.appendText(".") }
                 self.text += placeholder
             }
         }
     }
 
-    private mutating func append(_ fragment: String) throws(ServiceError) {
+    private mutating func appendText(_ fragment: String) throws(ServiceError) {
         self.text += fragment.utf8
         guard self.text.count <= ExpressionLimits.textBytesMax else {
-            throw self.invalid("Expression size has exceeded the maximum allowed size;")
+            throw self.invalidExpression("Expression size has exceeded the maximum allowed size;")
         }
     }
 
-    private static func placeholder(_ kind: Operator, _ number: Int) -> [UInt8] {
+    private static func makePlaceholder(_ kind: Operator, number: Int) -> [UInt8] {
         Array((kind.spelling + String(number, radix: 36)).utf8)
     }
 
-    private func invalid(_ message: String) -> ServiceError {
+    private func invalidExpression(_ message: String) -> ServiceError {
         .validation("Invalid \(self.kind.label): \(message)")
     }
 }

@@ -3,21 +3,21 @@ import DynamoAPI
 import Expressions
 
 /// One step of a document path.
-enum PathStep: Equatable, Sendable {
+enum DaxDocumentPathStep: Equatable, Sendable {
     case name([UInt8])
     case position(Int)
 
     /// Reads the steps of one path, of which the first is a name.
-    static func read(_ count: Int, _ cursor: inout CBORCursor) throws(ServiceError) -> [PathStep] {
+    static func readPath(count: Int, from cursor: inout CBORCursor) throws(ServiceError) -> [DaxDocumentPathStep] {
         guard count <= ExpressionLimits.textBytesMax / 2 else { throw .malformed }
-        var steps = [PathStep.name(Array(try cursor.string(.text)))]
+        var steps = [DaxDocumentPathStep.name(Array(try cursor.readString(.text)))]
         while steps.count < count {
             var ahead = cursor
-            if let head = try ahead.nextHead(), head.major == .tag, head.argument == DaxCBORTag.position {
-                steps.append(.position(try ahead.int()))
+            if let head = try ahead.readHeaderIfComplete(), head.major == .tag, head.argument == DaxCBORTag.position {
+                steps.append(.position(try ahead.readInt()))
                 cursor = ahead
             } else {
-                steps.append(.name(Array(try cursor.string(.text))))
+                steps.append(.name(Array(try cursor.readString(.text))))
             }
         }
         return steps
@@ -31,24 +31,24 @@ enum PathStep: Equatable, Sendable {
 struct DaxProjection: Sendable {
     private static let pathOperator = 18
 
-    private var paths: [[PathStep]] = []
+    private var paths: [[DaxDocumentPathStep]] = []
 
     /// Reads `[1, paths]` and validates it as the database would.
     init?(_ bytes: CBORCursor?) throws(ServiceError) {
         guard var cursor = bytes else { return nil }
-        guard try cursor.begin(.array) == 2, try cursor.int() == 1 else { throw .malformed }
-        var (count, steps) = (try cursor.begin(.array), 0)
+        guard try cursor.beginContainer(.array) == 2, try cursor.readInt() == 1 else { throw .malformed }
+        var (count, steps) = (try cursor.beginContainer(.array), 0)
         // More steps would exceed the expression length limit, which is enforced below.
         while steps <= ExpressionLimits.textBytesMax, cursor.hasNext(&count) {
-            let length = try cursor.begin(.array) - 1
-            guard length > 0, try cursor.int() == Self.pathOperator else { throw .malformed }
-            self.paths.append(try PathStep.read(length, &cursor))
+            let length = try cursor.beginContainer(.array) - 1
+            guard length > 0, try cursor.readInt() == Self.pathOperator else { throw .malformed }
+            self.paths.append(try DaxDocumentPathStep.readPath(count: length, from: &cursor))
             steps += length
         }
         var expressions = DaxExpressionPrinter()
-        let text = try expressions.projection(self.paths)
+        let text = try expressions.renderProjection(self.paths)
         do {
-            var substitutions = try Substitutions(expressions.bindings)
+            var substitutions = try ExpressionPlaceholders(expressions.bindings)
             _ = try ProjectionExpression(parsing: text, &substitutions)
         } catch {
             throw .validation(error.message)
@@ -56,13 +56,13 @@ struct DaxProjection: Sendable {
     }
 
     /// The attributes that the paths begin with, as an expression.
-    func attributes(_ expressions: inout DaxExpressionPrinter) throws(ServiceError) -> [UInt8] {
+    func topLevelExpression(using expressions: inout DaxExpressionPrinter) throws(ServiceError) -> [UInt8] {
         let names = self.paths.compactMap { if case .name(let name) = $0[0] { name } else { nil } }
-        return try expressions.projection(AttributeValue.canonical(names).map { [.name($0)] })
+        return try expressions.renderProjection(AttributeValue.sortedUnique(names).map { [.name($0)] })
     }
 
     /// Returns the values of the paths that exist in an item.
-    func values(in item: Item) -> [(position: Int, value: PackedValue)] {
+    func projectedValues(in item: Item) -> [(position: Int, value: PackedValue)] {
         self.paths.enumerated().compactMap { position, path in
             guard case .name(let attribute) = path[0] else { return nil }
             var value = item[attribute]

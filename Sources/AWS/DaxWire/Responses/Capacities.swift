@@ -7,68 +7,68 @@ extension CBORWriter {
     /// Writes a table's name and the header of its array.
     mutating func beginTable(_ name: String, count: Int) {
         self.encode(.text(name))
-        self.begin(.array, count)
+        self.writeLength(of: .array, count)
     }
 
     /// Writes a byte string with the table name, total units, and table, GSI and LSI shares.
-    mutating func capacity(_ consumed: ConsumedCapacity) {
+    mutating func writeConsumedCapacity(_ consumed: ConsumedCapacity) {
         let start = self.bytes.count
         self.encode(.text(consumed.table))
-        self.encode(Self.units(consumed.halfUnits))
-        self.encode(consumed.tableShare.map(Self.units) ?? .null)
+        self.encode(Self.encodeCapacityUnits(consumed.halfUnits))
+        self.encode(consumed.tableShare.map(Self.encodeCapacityUnits) ?? .null)
         for shares in [consumed.globals, consumed.locals] {
-            self.encode(Self.map(shares, Self.units) ?? .null)
+            self.encode(Self.encodeIndexCapacities(shares, Self.encodeCapacityUnits) ?? .null)
         }
         self.wrapInByteString(from: start)
     }
 
-    mutating func capacities(_ all: [ConsumedCapacity]) {
-        self.begin(.array, all.count)
-        for consumed in all { self.capacity(consumed) }
+    mutating func writeCapacities(_ all: [ConsumedCapacity]) {
+        self.writeLength(of: .array, all.count)
+        for consumed in all { self.writeConsumedCapacity(consumed) }
     }
 
     /// Writes a transaction's capacities as integer-keyed maps that distinguish read and write
     /// units.
-    mutating func capacities(ofTransaction all: [ConsumedCapacity]) {
-        self.begin(.array, all.count)
+    mutating func writeCapacities(ofTransaction all: [ConsumedCapacity]) {
+        self.writeLength(of: .array, all.count)
         for consumed in all {
-            func entries(_ halfUnits: Int) -> [CBOR.Entry] {
+            func capacityEntries(_ halfUnits: Int) -> [CBOR.Entry] {
                 let keys = consumed.kind.map { [1, $0 == .read ? 2 : 3] } ?? [1]
-                return keys.map { CBOR.Entry(.integer($0), Self.units(halfUnits)) }
+                return keys.map { CBOR.Entry(.integer($0), Self.encodeCapacityUnits(halfUnits)) }
             }
             let shares: [CBOR?] = [
                 .text(consumed.table),
-                consumed.tableShare.map { .map(entries($0)) },
-                Self.map(consumed.globals) { .map(entries($0)) },
-                Self.map(consumed.locals) { .map(entries($0)) },
+                consumed.tableShare.map { .map(capacityEntries($0)) },
+                Self.encodeIndexCapacities(consumed.globals) { .map(capacityEntries($0)) },
+                Self.encodeIndexCapacities(consumed.locals) { .map(capacityEntries($0)) },
             ]
             let more = zip(4..., shares).compactMap { key, share in
                 share.map { CBOR.Entry(.integer(key), $0) }
             }
-            self.encode(.map(entries(consumed.halfUnits) + more))
+            self.encode(.map(capacityEntries(consumed.halfUnits) + more))
         }
     }
 
     /// Writes a byte string with the partition key value and the size range in whole GB.
-    mutating func collectionSize(_ size: ItemCollectionSize) {
+    mutating func writeCollectionSize(_ size: ItemCollectionSize) {
         let start = self.bytes.count
-        for entry in size.key.entries.prefix(1) { self.value(entry.value) }
+        for entry in size.key.entries.prefix(1) { self.writeValue(entry.value) }
         self.encode(.float(Double(size.bytes >> 30)))
         self.encode(.float(Double((size.bytes >> 30) + 1)))
         self.wrapInByteString(from: start)
     }
 
-    mutating func collectionSizes(_ tables: [TableCollections]) {
-        self.begin(.map, tables.count)
+    mutating func writeCollectionSizes(_ tables: [TableItemCollectionSizes]) {
+        self.writeLength(of: .map, tables.count)
         for table in tables {
             self.beginTable(table.table, count: table.sizes.count)
-            for size in table.sizes { self.collectionSize(size) }
+            for size in table.sizes { self.writeCollectionSize(size) }
         }
     }
 
-    private static func units(_ halfUnits: Int) -> CBOR { .float(Double(halfUnits) / 2) }
+    private static func encodeCapacityUnits(_ halfUnits: Int) -> CBOR { .float(Double(halfUnits) / 2) }
 
-    private static func map(_ shares: [IndexCapacity], _ value: (Int) -> CBOR) -> CBOR? {
+    private static func encodeIndexCapacities(_ shares: [IndexCapacity], _ value: (Int) -> CBOR) -> CBOR? {
         shares.isEmpty ? nil : .map(shares.map { CBOR.Entry(.text($0.index), value($0.halfUnits)) })
     }
 }

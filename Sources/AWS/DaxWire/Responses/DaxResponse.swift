@@ -21,7 +21,7 @@ public struct DaxEndpoint: Sendable {
 ///
 /// Every response begins with a list of error codes. If it is empty, the result follows.
 public enum DaxResponse {
-    public static func endpoints(_ nodes: [DaxEndpoint], term: Int) -> [UInt8] {
+    public static func encodeEndpoints(_ nodes: [DaxEndpoint], term: Int) -> [UInt8] {
         let maps = nodes.map { node in
             let fields: [CBOR] = [
                 .integer(node.position), .text("localhost"), .bytes([127, 0, 0, 1]),
@@ -33,7 +33,7 @@ public enum DaxResponse {
         return CBOR.array([]).encoded + CBOR.array(maps).encoded
     }
 
-    public static func keySchema(_ schema: KeySchema) -> [UInt8] {
+    public static func encodeKeySchema(_ schema: KeySchema) -> [UInt8] {
         let entries = schema.attributes.map { attribute in
             CBOR.Entry(
                 .text(String(decoding: attribute.name, as: UTF8.self)),
@@ -43,44 +43,44 @@ public enum DaxResponse {
         return CBOR.array([]).encoded + CBOR.map(entries).encoded
     }
 
-    public static func failure(_ error: ServiceError) -> [UInt8] {
-        self.failure(error, codes: self.codes(of: error.kind), reasons: nil)
+    public static func encodeError(_ error: ServiceError) -> [UInt8] {
+        self.encodeError(error, codes: self.errorCodes(of: error.kind), reasons: nil)
     }
 
     /// Encodes the only error that no client retries, for an executed operation whose result cannot
     /// be encoded.
-    static func nonRetryableFailure(_ error: ServiceError) -> [UInt8] {
-        self.failure(error, codes: [3], reasons: nil)
+    static func encodeNonRetryableError(_ error: ServiceError) -> [UInt8] {
+        self.encodeError(error, codes: [3], reasons: nil)
     }
 
     /// Encodes a transaction cancellation; each item is a byte string of its non-key attributes.
-    static func cancellation(_ error: ServiceError, items: [[UInt8]?]) -> [UInt8] {
+    static func encodeCancellation(_ error: ServiceError, items: [[UInt8]?]) -> [UInt8] {
         var reasons = CBORWriter()
-        reasons.begin(.array, 3 * items.count)
+        reasons.writeLength(of: .array, 3 * items.count)
         for (reason, item) in zip(error.reasons, items) {
             reasons.encode(.text(reason.code.rawValue))
             reasons.encode(reason.message.map(CBOR.text) ?? .null)
             reasons.bytes += item ?? [CBORMarker.null]
         }
-        return self.failure(error, codes: self.codes(of: error.kind), reasons: reasons.bytes)
+        return self.encodeError(error, codes: self.errorCodes(of: error.kind), reasons: reasons.bytes)
     }
 
-    private static func failure(_ error: ServiceError, codes: [Int], reasons: [UInt8]?) -> [UInt8] {
+    private static func encodeError(_ error: ServiceError, codes: [Int], reasons: [UInt8]?) -> [UInt8] {
         var out = CBORWriter()
         out.encode(.array(codes.map(CBOR.integer)))
         out.encode(.text(error.message))
-        out.begin(.array, reasons == nil ? 3 : 4)
+        out.writeLength(of: .array, reasons == nil ? 3 : 4)
         // No request id.
-        out.byte(CBORMarker.null)
+        out.writeByte(CBORMarker.null)
         out.encode(.text(String(error.kind.typeName.drop { $0 != "#" }.dropFirst())))
-        out.int(error.kind.status)
+        out.writeInt(error.kind.status)
         return out.bytes + (reasons ?? [])
     }
 
     /// Returns an error's path in the clients' error class hierarchy.
     ///
     /// The first code is 1 for retryable errors and 4 for client errors.
-    private static func codes(of kind: ServiceError.Kind) -> [Int] {
+    private static func errorCodes(of kind: ServiceError.Kind) -> [Int] {
         let database = [4, 37, 38, 39]
         return switch kind {
         case .provisionedThroughputExceeded: database + [40]

@@ -16,7 +16,7 @@ enum CBORMarker {
 
 /// A zero-copy CBOR reader that returns views into its input.
 struct CBORCursor {
-    struct Head {
+    struct ItemHeader {
         var first: UInt8
         var argument: UInt64
 
@@ -37,9 +37,9 @@ struct CBORCursor {
     var remaining: Int { self.bytes.count - self.offset }
 
     /// Reads the next head, or returns nil and consumes nothing if it is incomplete.
-    mutating func nextHead() throws(ServiceError) -> Head? {
+    mutating func readHeaderIfComplete() throws(ServiceError) -> ItemHeader? {
         guard self.remaining > 0 else { return nil }
-        var head = Head(first: self.bytes[self.offset], argument: 0)
+        var head = ItemHeader(first: self.bytes[self.offset], argument: 0)
         let info = head.first & 31
         var width = 0
         if info < 24 {
@@ -57,8 +57,8 @@ struct CBORCursor {
         return head
     }
 
-    mutating func head() throws(ServiceError) -> Head {
-        guard let head = try self.nextHead() else { throw .malformed }
+    mutating func readHeader() throws(ServiceError) -> ItemHeader {
+        guard let head = try self.readHeaderIfComplete() else { throw .malformed }
         return head
     }
 
@@ -76,8 +76,8 @@ struct CBORCursor {
         return UnsafeRawBufferPointer(rebasing: self.bytes[start..<self.offset])
     }
 
-    mutating func int() throws(ServiceError) -> Int {
-        let head = try self.head()
+    mutating func readInt() throws(ServiceError) -> Int {
+        let head = try self.readHeader()
         guard head.major == .unsigned || head.major == .negative,
             let value = Int(exactly: head.argument)
         else { throw .malformed }
@@ -85,15 +85,15 @@ struct CBORCursor {
     }
 
     /// Reads a flag, which clients send as either a Boolean or a number.
-    mutating func flag() throws(ServiceError) -> Bool {
+    mutating func readBool() throws(ServiceError) -> Bool {
         if self.consume(CBORMarker.yes) { return true }
         if self.consume(CBORMarker.no) { return false }
-        return try self.int() != 0
+        return try self.readInt() != 0
     }
 
     /// Reads a byte string or a UTF-8-validated text string.
-    mutating func string(_ major: CBORMajorType) throws(ServiceError) -> UnsafeRawBufferPointer {
-        let head = try self.head()
+    mutating func readString(_ major: CBORMajorType) throws(ServiceError) -> UnsafeRawBufferPointer {
+        let head = try self.readHeader()
         guard head.major == major else { throw .malformed }
         let content = try self.readBytes(head.argument)
         return major == .text ? try Self.validatedUTF8(content) : content
@@ -107,18 +107,18 @@ struct CBORCursor {
     }
 
     /// The CBOR in a byte string; nil for a null.
-    mutating func nested() throws(ServiceError) -> CBORCursor? {
-        self.consume(CBORMarker.null) ? nil : CBORCursor(try self.string(.bytes))
+    mutating func readEmbeddedCBOR() throws(ServiceError) -> CBORCursor? {
+        self.consume(CBORMarker.null) ? nil : CBORCursor(try self.readString(.bytes))
     }
 
     /// Begins an array or map and returns the count to pass to ``hasNext(_:)``.
-    mutating func begin(_ major: CBORMajorType) throws(ServiceError) -> Int {
-        let head = try self.head()
+    mutating func beginContainer(_ major: CBORMajorType) throws(ServiceError) -> Int {
+        let head = try self.readHeader()
         guard head.major == major else { throw .malformed }
-        return try self.count(of: head)
+        return try self.elementCount(of: head)
     }
 
-    func count(of head: Head) throws(ServiceError) -> Int {
+    func elementCount(of head: ItemHeader) throws(ServiceError) -> Int {
         guard head.argument <= UInt64(self.remaining) else { throw .malformed }
         return head.isIndefinite ? Self.indefiniteCount : Int(head.argument)
     }
@@ -157,7 +157,7 @@ struct CBORScanner {
     mutating func scan(_ cursor: inout CBORCursor) throws(ServiceError) -> Bool {
         while self.pendingItems > 0 || !self.outer.isEmpty {
             let start = cursor.offset
-            guard let head = try cursor.nextHead() else { return false }
+            guard let head = try cursor.readHeaderIfComplete() else { return false }
             if head.first == CBORMarker.stop {
                 guard self.pendingItems == 0, let pendingItems = self.outer.popLast() else { throw .malformed }
                 self.pendingItems = pendingItems
@@ -185,7 +185,7 @@ struct CBORScanner {
         return true
     }
 
-    private static func length(of head: CBORCursor.Head) throws(ServiceError) -> Int {
+    private static func length(of head: CBORCursor.ItemHeader) throws(ServiceError) -> Int {
         guard head.argument <= UInt64(DaxFramer.messageBytesMax) else { throw .messageTooLarge }
         return Int(head.argument)
     }

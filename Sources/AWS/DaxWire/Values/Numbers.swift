@@ -63,32 +63,32 @@ extension CBORCursor {
     /// The largest number takes 53 bytes; a mantissa may end in zeros.
     private static let bigBytesMax: UInt64 = 128
 
-    mutating func number(_ head: Head) throws(ServiceError) -> DecimalNumber {
+    mutating func readNumber(_ head: ItemHeader) throws(ServiceError) -> DecimalNumber {
         if head.major == .unsigned, let value = Int(exactly: head.argument) {
             return DecimalNumber(value)
         }
         guard head.major == .tag, head.argument == DaxCBORTag.decimal else {
-            return try DecimalNumber(spelled: self.integerText(head))
+            return try DecimalNumber(spelled: self.readIntegerText(head))
         }
-        guard try self.begin(.array) == 2 else { throw .malformed }
-        let exponent = Int32(clamping: try self.int())
-        let mantissa = try self.head()
-        return try DecimalNumber(spelled: self.integerText(mantissa) + Array("E\(exponent)".utf8))
+        guard try self.beginContainer(.array) == 2 else { throw .malformed }
+        let exponent = Int32(clamping: try self.readInt())
+        let mantissa = try self.readHeader()
+        return try DecimalNumber(spelled: self.readIntegerText(mantissa) + Array("E\(exponent)".utf8))
     }
 
-    mutating func number() throws(ServiceError) -> DecimalNumber {
-        let head = try self.head()
-        return try self.number(head)
+    mutating func readNumber() throws(ServiceError) -> DecimalNumber {
+        let head = try self.readHeader()
+        return try self.readNumber(head)
     }
 
-    private mutating func integerText(_ head: Head) throws(ServiceError) -> [UInt8] {
+    private mutating func readIntegerText(_ head: ItemHeader) throws(ServiceError) -> [UInt8] {
         if head.major == .unsigned { return Array(String(head.argument).utf8) }
         if head.major == .negative { return Array(String(~Int128(head.argument)).utf8) }
         let isNegative = head.argument == DaxCBORTag.bigNegative
         guard head.major == .tag, isNegative || head.argument == DaxCBORTag.bigPositive else {
             throw .malformed
         }
-        let bytes = try self.string(.bytes)
+        let bytes = try self.readString(.bytes)
         guard bytes.count <= Self.bigBytesMax else {
             throw .validation(NumberError.tooManyDigits.message)
         }
@@ -102,17 +102,17 @@ extension CBORCursor {
 
 extension CBORWriter {
     /// Writes a number; integers get no exponent, so that clients format them as DynamoDB does.
-    mutating func number(_ number: DecimalNumber) {
-        if let value = number.int { return self.int(value) }
+    mutating func writeNumber(_ number: DecimalNumber) {
+        if let value = number.int { return self.writeInt(value) }
         let (digits, scale) = number.parts
         if scale > 0 {
-            self.head(.tag, DaxCBORTag.decimal)
-            self.begin(.array, 2)
-            self.int(-scale)
+            self.writeHeader(.tag, DaxCBORTag.decimal)
+            self.writeLength(of: .array, 2)
+            self.writeInt(-scale)
         }
         if digits.count <= 18 {
             let value = digits.reduce(0) { $0 * 10 + Int($1) }
-            return self.int(number.isNegative ? -value : value)
+            return self.writeInt(number.isNegative ? -value : value)
         }
         var big = BigIntegerDigits(base: 256)
         for digit in digits { big.multiply(by: 10, adding: Int(digit)) }
@@ -120,9 +120,9 @@ extension CBORWriter {
         let bytes = Array(big.lowestFirst.reversed().drop { $0 == 0 })
         guard bytes.count > 8 else {
             let argument = bytes.reduce(UInt64(0)) { $0 << 8 | UInt64($1) }
-            return self.head(number.isNegative ? .negative : .unsigned, argument)
+            return self.writeHeader(number.isNegative ? .negative : .unsigned, argument)
         }
-        self.head(.tag, number.isNegative ? DaxCBORTag.bigNegative : DaxCBORTag.bigPositive)
-        self.string(.bytes, bytes, bytes.indices)
+        self.writeHeader(.tag, number.isNegative ? DaxCBORTag.bigNegative : DaxCBORTag.bigPositive)
+        self.writeString(.bytes, from: bytes, in: bytes.indices)
     }
 }

@@ -3,55 +3,55 @@ import DynamoAPI
 
 /// Packed values, keys and items as CBOR.
 extension CBORWriter {
-    mutating func value(_ value: PackedValue) {
+    mutating func writeValue(_ value: PackedValue) {
         switch value.type {
-        case .null: self.byte(CBORMarker.null)
-        case .bool: self.byte(value.bool == true ? CBORMarker.yes : CBORMarker.no)
-        case .string, .number, .binary: self.scalar(value.type, value.bytes, value.payload)
+        case .null: self.writeByte(CBORMarker.null)
+        case .bool: self.writeByte(value.bool == true ? CBORMarker.yes : CBORMarker.no)
+        case .string, .number, .binary: self.writeScalar(value.type, from: value.bytes, in: value.payload)
         case .list:
-            self.begin(.array, value.count)
-            for element in value.elements { self.value(element) }
+            self.writeLength(of: .array, value.count)
+            for element in value.elements { self.writeValue(element) }
         case .map:
-            self.begin(.map, value.count)
-            self.entries(value.entries)
+            self.writeLength(of: .map, value.count)
+            self.writeMapEntries(value.entries)
         case .stringSet: self.writeSet(DaxCBORTag.stringSet, of: .string, value)
         case .numberSet: self.writeSet(DaxCBORTag.numberSet, of: .number, value)
         case .binarySet: self.writeSet(DaxCBORTag.binarySet, of: .binary, value)
         }
     }
 
-    private mutating func scalar(_ type: AttributeType, _ bytes: [UInt8], _ range: Range<Int>) {
+    private mutating func writeScalar(_ type: AttributeType, from bytes: [UInt8], in range: Range<Int>) {
         guard type == .number else {
-            return self.string(type == .string ? .text : .bytes, bytes, range)
+            return self.writeString(type == .string ? .text : .bytes, from: bytes, in: range)
         }
         bytes.withUnsafeBytes {
-            self.number(DecimalNumber(trusted: UnsafeRawBufferPointer(rebasing: $0[range])))
+            self.writeNumber(DecimalNumber(trusted: UnsafeRawBufferPointer(rebasing: $0[range])))
         }
     }
 
     private mutating func writeSet(_ tag: UInt64, of type: AttributeType, _ value: PackedValue) {
-        self.head(.tag, tag)
-        self.begin(.array, value.count)
-        for member in value.members { self.scalar(type, value.bytes, member) }
+        self.writeHeader(.tag, tag)
+        self.writeLength(of: .array, value.count)
+        for member in value.members { self.writeScalar(type, from: value.bytes, in: member) }
     }
 
-    private mutating func entries(_ entries: PackedEntries) {
+    private mutating func writeMapEntries(_ entries: PackedMapEntries) {
         for entry in entries {
-            self.string(.text, entry.value.bytes, entry.nameRange)
-            self.value(entry.value)
+            self.writeString(.text, from: entry.value.bytes, in: entry.nameRange)
+            self.writeValue(entry.value)
         }
     }
 
-    /// The key of an item; see ``CBORCursor/key(_:others:)``.
-    mutating func key(of item: Item, _ schema: KeySchema) throws(ServiceError) {
+    /// Writes the key of an item, in the format that `CBORCursor.readKeyedItem` reads.
+    mutating func writeKey(of item: Item, _ schema: KeySchema) throws(ServiceError) {
         let start = self.bytes.count
         for (index, attribute) in schema.attributes.enumerated() {
             guard let value = item[attribute.name], value.type == attribute.type.attributeType
             else { throw .keySchemaChanged }
             if index == 0, schema.sortKey != nil || attribute.type == .number {
-                self.value(value)
+                self.writeValue(value)
             } else if let number = value.number {
-                OrderedDecimal.append(number, to: &self.bytes)
+                SortableDecimalCodec.encode(number, into: &self.bytes)
             } else {
                 self.bytes += value.bytes[value.payload]
             }
@@ -59,25 +59,25 @@ extension CBORWriter {
         self.wrapInByteString(from: start)
     }
 
-    mutating func indexKey(_ key: Item) {
+    mutating func writeIndexKey(_ key: Item) {
         let start = self.bytes.count
         // The Go client accepts only an indefinite-length map here.
-        self.byte(CBORMarker.openMap)
-        self.entries(key.entries)
-        self.byte(CBORMarker.stop)
+        self.writeByte(CBORMarker.openMap)
+        self.writeMapEntries(key.entries)
+        self.writeByte(CBORMarker.stop)
         self.wrapInByteString(from: start)
     }
 
     /// Writes the non-key attributes as an attribute list number followed by the values.
     ///
     /// With `areNumbered`, the values form a map keyed by position.
-    mutating func attributes(
+    mutating func writeAttributes(
         of item: Item,
         without key: KeySchema?,
-        _ lists: AttributeLists,
+        _ lists: AttributeListRegistry,
         areNumbered: Bool = false
     ) throws(ServiceError) {
-        func isKey(_ entry: PackedEntry) -> Bool {
+        func isKey(_ entry: PackedMapEntry) -> Bool {
             guard let key else { return false }
             return entry.isNamed(key.partitionKey.name)
                 || key.sortKey.map { entry.isNamed($0.name) } == true
@@ -86,19 +86,19 @@ extension CBORWriter {
         let start = self.bytes.count
         var count = 0
         for entry in item.entries where !isKey(entry) {
-            self.string(.text, entry.value.bytes, entry.nameRange)
+            self.writeString(.text, from: entry.value.bytes, in: entry.nameRange)
             count += 1
         }
         let number = try self.bytes.withRawBuffer { (bytes) throws(ServiceError) in
-            try lists.number(of: UnsafeRawBufferPointer(rebasing: bytes[start...]))
+            try lists.internList(UnsafeRawBufferPointer(rebasing: bytes[start...]))
         }
         self.bytes.removeLast(self.bytes.count - start)
-        self.int(number)
-        if areNumbered { self.begin(.map, count) }
+        self.writeInt(number)
+        if areNumbered { self.writeLength(of: .map, count) }
         var position = 0
         for entry in item.entries where !isKey(entry) {
-            if areNumbered { self.int(position) }
-            self.value(entry.value)
+            if areNumbered { self.writeInt(position) }
+            self.writeValue(entry.value)
             position += 1
         }
         self.wrapInByteString(from: start)

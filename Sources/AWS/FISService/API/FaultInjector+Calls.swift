@@ -6,14 +6,14 @@ public import Primitives
 extension FaultInjector {
     public mutating func respond(to call: ServiceCall, at now: WallTime) -> ServiceReply {
         do throws(ServiceFailure) {
-            return ServiceReply(try self.result(of: call, at: now), .restJSON)
+            return ServiceReply(try self.executeCall(call, at: now), .restJSON)
         } catch {
             return ServiceReply(error, .restJSON)
         }
     }
 
-    private mutating func result(
-        of call: ServiceCall,
+    private mutating func executeCall(
+        _ call: ServiceCall,
         at now: WallTime
     ) throws(ServiceFailure) -> JSONValue {
         let route = FISRoute(call)
@@ -29,16 +29,16 @@ extension FaultInjector {
         case .listExperiments: return try self.listExperiments(call)
         case .getExperiment: return try self.getExperiment(id)
         case .stopExperiment: return try self.stopExperiment(id, at: now)
-        case .resolvedTargets: return try self.resolvedTargets(id, call)
-        case .getLever: return try self.getLever(id)
-        case .updateLever: return try self.updateLever(id, body, at: now)
+        case .resolvedTargets: return try self.listResolvedTargets(id, call)
+        case .getLever: return try self.getSafetyLever(id)
+        case .updateLever: return try self.updateSafetyLever(id, body, at: now)
         case .listTags: return ["tags": try self.updateTags(id) { _ in }]
         case .tag:
-            let added = try body.tags().members ?? []
+            let added = try body.readTags().members ?? []
             _ = try self.updateTags(id) { for tag in added { $0[tag.name] = tag.value } }
             return [:]
         case .untag:
-            _ = try self.updateTags(id) { for key in call.values("tagKeys") { $0[key] = nil } }
+            _ = try self.updateTags(id) { for key in call.queryValues("tagKeys") { $0[key] = nil } }
             return [:]
         case .listActions, .getAction: return try self.describeActions(id, call)
         case .listResourceTypes, .getResourceType:
@@ -53,10 +53,10 @@ extension FaultInjector {
 
     /// Returns one action, or lists all if `id` is empty.
     private func describeActions(_ id: String, _ call: ServiceCall) throws(ServiceFailure) -> JSONValue {
-        let all = FISActionType.all.map { (key: $0.id, json: $0.json(in: self.region)) }
+        let all = FISActionType.all.map { (key: $0.id, json: $0.toJSON(in: self.region)) }
         guard !id.isEmpty else {
             let members = ["id", "arn", "description", "targets", "tags"]
-            return try FISPagination.page(all.map { ($0.key, $0.json.keeping(members)) }, as: "actions", call)
+            return try FISPagination.renderPage(all.map { ($0.key, $0.json.keepingMembers(members)) }, as: "actions", call)
         }
         try FISInput.checkLength(of: id, name: "id", max: 128)
         guard let action = all.first(where: { $0.key == id }) else {
@@ -72,9 +72,9 @@ extension FaultInjector {
     ) throws(ServiceFailure) -> JSONValue {
         guard !id.isEmpty else {
             let all = FISResourceType.allCases.map {
-                (key: $0.rawValue, json: $0.json.keeping(["resourceType", "description"]))
+                (key: $0.rawValue, json: $0.json.keepingMembers(["resourceType", "description"]))
             }
-            return try FISPagination.page(all, as: "targetResourceTypes", call)
+            return try FISPagination.renderPage(all, as: "targetResourceTypes", call)
         }
         try FISInput.checkLength(of: id, name: "resourceType", max: 128)
         guard let type = FISResourceType(rawValue: id) else {
@@ -97,7 +97,7 @@ extension FaultInjector {
         var tags = records[index].json["tags"] ?? [:]
         change(&tags)
         guard tags != records[index].json["tags"] else { return tags }
-        records[index].json["tags"] = try FISInput(["tags": tags], "The request").tags()
+        records[index].json["tags"] = try FISInput(["tags": tags], "The request").readTags()
         if isTemplate { self.templates = records } else { self.experiments = records }
         self.revision += 1
         return tags

@@ -8,11 +8,11 @@ extension FaultInjector {
         _ request: FISInput,
         at now: WallTime
     ) throws(ServiceFailure) -> JSONValue {
-        let token = try request.required("clientToken", max: 1_024)
-        let templateID = try request.required("experimentTemplateId", max: 64)
-        let tags = try request.tags()
-        let mode = try request.object("experimentOptions")
-            .choice("actionsMode", among: ["run-all", "skip-all"])
+        let token = try request.requireString("clientToken", max: 1_024)
+        let templateID = try request.requireString("experimentTemplateId", max: 64)
+        let tags = try request.readTags()
+        let mode = try request.readObject("experimentOptions")
+            .readEnum("actionsMode", among: ["run-all", "skip-all"])
         if let existing = self.experiments.first(where: { $0.token == token }) {
             guard existing.json["experimentTemplateId"]?.string == templateID else {
                 throw .tokenInUse(token)
@@ -21,7 +21,7 @@ extension FaultInjector {
         }
         let source = self.templates[try self.index(ofTemplate: templateID)].json
         let template = try ExperimentTemplate(source)
-        let minute = try FISDurations.minuteLength(
+        let minute = try FISDurations.parseMinuteLength(
             (tags[FISDurations.minuteTag] ?? source["tags"]?[FISDurations.minuteTag])?.string
         )
         guard self.active.count < FISQuotas.activeExperimentsMax else {
@@ -31,7 +31,7 @@ extension FaultInjector {
         json["description"] = nil
         json["experimentTemplateId"] = .string(templateID)
         json["experimentOptions"]?["actionsMode"] = .string(mode)
-        json["startTime"] = .seconds(now)
+        json["startTime"] = .epochSeconds(now)
         json["tags"] = tags
         json["targetAccountConfigurationsCount"] = 0
         let record = self.makeRecord(prefix: "EXP", kind: "experiment", members: json, token: token, at: now)
@@ -52,7 +52,7 @@ extension FaultInjector {
         self.experiments.remove(at: oldest)
     }
 
-    private func experiment(_ id: String) throws(ServiceFailure) -> FISRecord {
+    private func requireExperiment(_ id: String) throws(ServiceFailure) -> FISRecord {
         try FISInput.checkLength(of: id, name: "id", max: 64)
         guard let record = self.experiments.first(where: { $0.id == id }) else {
             throw .notFound("Experiment with ID \(id) not found.")
@@ -61,11 +61,11 @@ extension FaultInjector {
     }
 
     func getExperiment(_ id: String) throws(ServiceFailure) -> JSONValue {
-        ["experiment": try self.experiment(id).json]
+        ["experiment": try self.requireExperiment(id).json]
     }
 
     func listExperiments(_ call: ServiceCall) throws(ServiceFailure) -> JSONValue {
-        let wanted = call.value("experimentTemplateId")
+        let wanted = call.queryValue("experimentTemplateId")
         try FISInput.checkLength(of: wanted ?? "", name: "experimentTemplateId", max: 64)
         let members = [
             "id", "arn", "experimentTemplateId", "state", "creationTime", "tags",
@@ -74,64 +74,64 @@ extension FaultInjector {
         let records = self.experiments.filter {
             wanted == nil || $0.json["experimentTemplateId"]?.string == wanted
         }
-        return try FISPagination.page(records.map { $0.listEntry(members) }, as: "experiments", call)
+        return try FISPagination.renderPage(records.map { $0.summaryEntry(members: members) }, as: "experiments", call)
     }
 
     mutating func stopExperiment(
         _ id: String,
         at now: WallTime
     ) throws(ServiceFailure) -> JSONValue {
-        guard try self.experiment(id).status?.isFinal == false else {
+        guard try self.requireExperiment(id).status?.isFinal == false else {
             throw .invalid("Cannot modify the state of an experiment in final state: \(id).")
         }
         self.updateExperiment(id) { $0.stop("Experiment halted by user.", at: now) }
         return try self.getExperiment(id)
     }
 
-    func resolvedTargets(_ id: String, _ call: ServiceCall) throws(ServiceFailure) -> JSONValue {
+    func listResolvedTargets(_ id: String, _ call: ServiceCall) throws(ServiceFailure) -> JSONValue {
         try FISInput.checkLength(of: id, name: "experimentId", max: 64)
         // FIS uses a different message here than for GetExperiment.
-        guard let record = try? self.experiment(id) else { throw .notFound("Experiment not found") }
+        guard let record = try? self.requireExperiment(id) else { throw .notFound("Experiment not found") }
         guard record.resolved != nil || record.status?.isFinal == true else {
             throw .invalid("Target resolution is ongoing. Retry after target resolution ends.")
         }
-        let wanted = call.value("targetName")
+        let wanted = call.queryValue("targetName")
         let items = (record.resolved ?? []).enumerated()
             .filter { wanted == nil || $0.element["targetName"]?.string == wanted }
             .map { (key: $0.offset, json: $0.element) }
-        return try FISPagination.page(items, as: "resolvedTargets", call)
+        return try FISPagination.renderPage(items, as: "resolvedTargets", call)
     }
 
     // MARK: The safety lever
 
     private static let engaged = "The safety lever is engaged."
 
-    func getLever(_ id: String) throws(ServiceFailure) -> JSONValue {
+    func getSafetyLever(_ id: String) throws(ServiceFailure) -> JSONValue {
         guard id == "default" else { throw .notFound("The safety lever's ID is default.") }
         let state: JSONValue = [
             "status": self.lever.isEngaged ? "engaged" : "disengaged",
             "reason": .string(self.lever.reason),
         ]
-        let arn = self.arn("safety-lever/default")
+        let arn = self.makeARN("safety-lever/default")
         return ["safetyLever": ["id": "default", "arn": .string(arn), "state": state]]
     }
 
-    mutating func updateLever(
+    mutating func updateSafetyLever(
         _ id: String,
         _ request: FISInput,
         at now: WallTime
     ) throws(ServiceFailure) -> JSONValue {
-        _ = try self.getLever(id)
-        let state = try request.object("state")
-        _ = try state.required("status", max: 64)
-        let engages = try state.choice("status", among: ["engaged", "disengaged"]) == "engaged"
-        let reason = try state.required("reason", max: 512)
+        _ = try self.getSafetyLever(id)
+        let state = try request.readObject("state")
+        _ = try state.requireString("status", max: 64)
+        let engages = try state.readEnum("status", among: ["engaged", "disengaged"]) == "engaged"
+        let reason = try state.requireString("reason", max: 512)
         guard engages != self.lever.isEngaged else {
             throw .conflict("Cannot update Safety Lever reason without a status change")
         }
         self.lever = (engages, reason)
         self.revision += 1
         if engages { self.stopAll(because: Self.engaged, at: now) }
-        return try self.getLever(id)
+        return try self.getSafetyLever(id)
     }
 }

@@ -14,7 +14,7 @@ extension FaultInjector {
         _ request: FISInput,
         at now: WallTime
     ) throws(ServiceFailure) -> JSONValue {
-        let token = try request.required("clientToken", max: 1_024)
+        let token = try request.requireString("clientToken", max: 1_024)
         var json = try ExperimentTemplate(request.json).json
         if let existing = self.templates.first(where: { $0.token == token }) {
             let isSame = ExperimentTemplate.memberNames.allSatisfy { existing.json[$0] == json[$0] }
@@ -24,8 +24,8 @@ extension FaultInjector {
         guard self.templates.count < FISQuotas.templatesMax else {
             throw .quotaExceeded("experiment templates", FISQuotas.templatesMax)
         }
-        json["tags"] = try request.tags()
-        json["lastUpdateTime"] = .seconds(now)
+        json["tags"] = try request.readTags()
+        json["lastUpdateTime"] = .epochSeconds(now)
         json["targetAccountConfigurationsCount"] = 0
         let record = self.makeRecord(prefix: "EXT", kind: "experiment-template", members: json, token: token, at: now)
         self.templates.append(record)
@@ -46,7 +46,7 @@ extension FaultInjector {
 
     func listTemplates(_ call: ServiceCall) throws(ServiceFailure) -> JSONValue {
         let members = ["id", "arn", "description", "creationTime", "lastUpdateTime", "tags"]
-        return try FISPagination.page(self.templates.map { $0.listEntry(members) }, as: "experimentTemplates", call)
+        return try FISPagination.renderPage(self.templates.map { $0.summaryEntry(members: members) }, as: "experimentTemplates", call)
     }
 
     /// Replaces the given members of a template, without affecting running experiments.
@@ -60,11 +60,11 @@ extension FaultInjector {
         for name in ExperimentTemplate.memberNames where name != "experimentOptions" {
             json[name] = request[name] ?? json[name]
         }
-        if let mode = try request.object("experimentOptions")["emptyTargetResolutionMode"] {
+        if let mode = try request.readObject("experimentOptions")["emptyTargetResolutionMode"] {
             json["experimentOptions"]?["emptyTargetResolutionMode"] = mode
         }
         _ = try ExperimentTemplate(json)
-        json["lastUpdateTime"] = .seconds(now)
+        json["lastUpdateTime"] = .epochSeconds(now)
         self.templates[index].json = json
         self.revision += 1
         return ["experimentTemplate": json]

@@ -14,7 +14,7 @@ struct ActionRun: Sendable {
     enum Behavior: Equatable, Sendable {
         case wait
         case assertAlarms([String], states: [String])
-        case disrupt(Disruption)
+        case disrupt(FISDisruption)
         /// The action does nothing, for the given reason.
         case skip(String)
     }
@@ -40,7 +40,7 @@ struct ActionRun: Sendable {
     }
 
     /// Determines the action's behavior from its resolved target resources.
-    mutating func plan(for resources: [String], in inventory: FISTargetInventory) {
+    mutating func resolveBehavior(for resources: [String], in inventory: FISTargetInventory) {
         let region = inventory.region
         switch self.action.intent {
         case .wait: self.behavior = .wait
@@ -72,10 +72,10 @@ struct ActionRun: Sendable {
     }
 
     /// Adds the action's state to its description; `atollFault` is an Atoll extension.
-    func describe(into json: inout JSONValue) {
+    func writeState(into json: inout JSONValue) {
         json["state"] = ["status": .string(self.status.rawValue), "reason": .string(self.reason)]
-        json["startTime"] = self.startedAt.map { .seconds($0) }
-        json["endTime"] = self.endedAt.map { .seconds($0) }
+        json["startTime"] = self.startedAt.map { .epochSeconds($0) }
+        json["endTime"] = self.endedAt.map { .epochSeconds($0) }
         json["atollFault"] = self.fault
     }
 }

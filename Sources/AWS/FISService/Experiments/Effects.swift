@@ -30,7 +30,7 @@ public struct FISTargetInventory: Sendable {
     }
 
     public static func arn(of table: String, in region: String) -> String {
-        "arn:aws:dynamodb:\(region):\(OwnAccount.id):table/\(table)"
+        "arn:aws:dynamodb:\(region):\(EmulatedAccount.id):table/\(table)"
     }
 }
 
@@ -51,7 +51,7 @@ public struct InjectedErrorPlan: Equatable, Sendable {
 }
 
 /// A fault that an action injects.
-public enum Disruption: Equatable, Sendable {
+public enum FISDisruption: Equatable, Sendable {
     /// Pauses replication of tables to and from a region.
     case pauseReplication(of: [String], in: String)
     /// Makes a region's endpoint unresponsive.
@@ -71,11 +71,13 @@ public struct ActionID: Hashable, Sendable {
 
 /// An action for the host, which reports a result, in any order, for each except `logEvent`.
 public enum FISEffect: Equatable, Sendable {
-    /// Completed by ``FaultInjector/resolveTargets(in:for:at:)`` or
-    /// ``FaultInjector/fail(_:because:at:)``.
+    /// Fetches the resources that an experiment can target.
+    ///
+    /// The host completes it with `FaultInjector.resolveTargets` or
+    /// `FaultInjector.failTargetResolution`.
     case fetchInventory(experiment: String, withTables: Bool)
     /// Injects a fault that heals itself after its duration; completed by `injected` or `rejected`.
-    case inject(ActionID, Disruption, lasts: Nanoseconds)
+    case inject(ActionID, FISDisruption, lasts: Nanoseconds)
     /// Heals a fault early.
     case heal(ActionID)
     /// Logs a message for the user.

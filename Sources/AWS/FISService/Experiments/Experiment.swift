@@ -58,7 +58,7 @@ struct Experiment: Sendable {
             let action = self.runs[index].action
             var isFatal = !self.template.skipsEmptyTargets
             switch targets.first(where: { $0.0.name == action.target })?.1 ?? .found([]) {
-            case .found(let names): self.runs[index].plan(for: names, in: inventory)
+            case .found(let names): self.runs[index].resolveBehavior(for: names, in: inventory)
             case .empty(let reason): self.runs[index].behavior = .skip(reason)
             case .missing(let reason):
                 self.runs[index].behavior = .skip(reason)
@@ -74,7 +74,7 @@ struct Experiment: Sendable {
 
     /// Runs the steps that are due; `alarms` maps the ARNs of existing alarms to their states.
     mutating func advance(to now: WallTime, alarms: [String: String]) {
-        if self.state.status == .initiating, self.resolved != nil { self.begin(alarms, at: now) }
+        if self.state.status == .initiating, self.resolved != nil { self.startIfAlarmsOK(alarms, at: now) }
         guard self.state.status == .running else { return }
         if let arn = self.template.stopAlarms.first(where: { alarms[$0] == "ALARM" }) {
             self.logEvent("stopped by the alarm \(ARNParts(arn)?.name ?? arn)")
@@ -86,14 +86,14 @@ struct Experiment: Sendable {
         }
         // An action that completes immediately may unblock others in the same call.
         while self.state.status == .running,
-            let index = self.runs.indices.first(where: { self.isDue($0, at: now) })
+            let index = self.runs.indices.first(where: { self.isActionDue($0, at: now) })
         {
             self.advanceAction(index, alarms, at: now)
         }
         self.finishIfDone(at: now)
     }
 
-    private mutating func begin(_ alarms: [String: String], at now: WallTime) {
+    private mutating func startIfAlarmsOK(_ alarms: [String: String], at now: WallTime) {
         let notOK = self.template.stopAlarms.filter { alarms[$0] != "OK" }
         guard notOK.isEmpty else {
             let list = notOK.joined(separator: ", ")
@@ -108,7 +108,7 @@ struct Experiment: Sendable {
 
     private func duration(of run: ActionRun) -> Nanoseconds { run.action.seconds * self.minute / 60 }
 
-    private func isDue(_ index: Int, at now: WallTime) -> Bool {
+    private func isActionDue(_ index: Int, at now: WallTime) -> Bool {
         let run = self.runs[index]
         if run.status == .running, run.behavior == .wait, let start = run.startedAt {
             return start.nanoseconds + self.duration(of: run) <= now.nanoseconds
@@ -135,7 +135,7 @@ struct Experiment: Sendable {
         case .wait: self.runs[index].transition(to: .running, reason: "Action is running.", at: now)
         case .disrupt(let disruption):
             self.runs[index].transition(to: .initiating, reason: "Action is initiating.", at: now)
-            self.effects.append(.inject(self.id(index), disruption, lasts: self.duration(of: run)))
+            self.effects.append(.inject(self.actionID(at: index), disruption, lasts: self.duration(of: run)))
         case .assertAlarms(let arns, let states):
             guard let mismatch = arns.first(where: { !states.contains(alarms[$0] ?? "") }) else {
                 return self.completeAction(index, at: now)
@@ -155,7 +155,7 @@ struct Experiment: Sendable {
 
     // MARK: Faults
 
-    private func id(_ index: Int) -> ActionID {
+    private func actionID(at index: Int) -> ActionID {
         ActionID(experiment: self.id, name: self.runs[index].action.name)
     }
 
@@ -175,7 +175,7 @@ struct Experiment: Sendable {
             self.runs[index].fault = fault
             let id = fault["id"]?.string ?? ""
             self.logEvent("\(name) is \(id)")
-            guard !isStopping else { return self.effects.append(.heal(self.id(index))) }
+            guard !isStopping else { return self.effects.append(.heal(self.actionID(at: index))) }
             let reason = "Action is running as fault \(id): \(fault["title"]?.string ?? "")."
             self.runs[index].transition(to: .running, reason: reason, at: now)
         case .healFailed(let why):
@@ -199,11 +199,11 @@ struct Experiment: Sendable {
     // MARK: Termination
 
     mutating func stop(_ reason: String, as status: FISStatus = .stopped, at now: WallTime) {
-        self.end(State(status: status, reason: reason), at: now)
+        self.beginStopping(finalState: State(status: status, reason: reason), at: now)
     }
 
     mutating func fail(reason: String, code: String, in location: String, at now: WallTime) {
-        self.end(State(status: .failed, reason: reason, error: (code, location)), at: now)
+        self.beginStopping(finalState: State(status: .failed, reason: reason, error: (code, location)), at: now)
     }
 
     private mutating func failStopCondition(_ why: String, at now: WallTime) {
@@ -216,7 +216,7 @@ struct Experiment: Sendable {
         self.fail(reason: reason, code: code, in: self.runs[index].action.name, at: now)
     }
 
-    private mutating func end(_ ending: State, at now: WallTime) {
+    private mutating func beginStopping(finalState ending: State, at now: WallTime) {
         guard !self.state.status.isFinal else { return }
         // A failure overrides a stop, because "stopped" would imply that all faults are healed.
         if self.ending == nil || ending.status == .failed && self.ending?.status != .failed {
@@ -230,7 +230,7 @@ struct Experiment: Sendable {
                 self.runs[index].transition(to: .stopped, reason: "Action was stopped.", at: now)
             case .initiating, .running:
                 // A fault that is still being injected is healed once it becomes active.
-                if run.status == .running { self.effects.append(.heal(self.id(index))) }
+                if run.status == .running { self.effects.append(.heal(self.actionID(at: index))) }
                 self.runs[index].transition(to: .stopping, reason: "Action is stopping.", at: now)
             case .stopping, .completed, .stopped, .failed, .cancelled, .skipped: break
             }
@@ -253,21 +253,21 @@ struct Experiment: Sendable {
     }
 
     /// Writes the experiment's current state into its description.
-    func describe(into json: inout JSONValue) {
+    func writeState(into json: inout JSONValue) {
         var state: JSONValue = [
             "status": .string(self.state.status.rawValue), "reason": .string(self.state.reason),
         ]
         state["error"] = self.state.error.map { code, location in
             [
-                "accountId": .string(OwnAccount.id), "code": .string(code),
+                "accountId": .string(EmulatedAccount.id), "code": .string(code),
                 "location": .string(location),
             ]
         }
         json["state"] = state
-        json["endTime"] = self.endedAt.map { .seconds($0) }
+        json["endTime"] = self.endedAt.map { .epochSeconds($0) }
         for run in self.runs {
             var action = json["actions"]?[run.action.name] ?? [:]
-            run.describe(into: &action)
+            run.writeState(into: &action)
             json["actions"]?[run.action.name] = action
         }
     }

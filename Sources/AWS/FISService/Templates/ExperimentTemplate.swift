@@ -21,7 +21,7 @@ public struct ExperimentTemplate: Sendable {
 
     /// Parses the input of `CreateExperimentTemplate`.
     public init(_ request: JSONValue) throws(ServiceFailure) {
-        var json = request.keeping(Self.memberNames)
+        var json = request.keepingMembers(Self.memberNames)
         guard json.serialized().count <= FISQuotas.templateBytesMax else {
             throw .invalid("A template may have \(FISQuotas.templateBytesMax) bytes at most.")
         }
@@ -31,32 +31,32 @@ public struct ExperimentTemplate: Sendable {
             throw .invalid("The template is nested too deeply.")
         }
         let members = try FISInput(json, "A template")
-        self.description = try members.required("description", max: 512)
-        _ = try members.required("roleArn", max: 2_048)
-        _ = try members.object("logConfiguration")
-        _ = try members.object("experimentReportConfiguration")
-        let options = try members.object("experimentOptions")
-        let accounts = try options.choice(
+        self.description = try members.requireString("description", max: 512)
+        _ = try members.requireString("roleArn", max: 2_048)
+        _ = try members.readObject("logConfiguration")
+        _ = try members.readObject("experimentReportConfiguration")
+        let options = try members.readObject("experimentOptions")
+        let accounts = try options.readEnum(
             "accountTargeting",
             among: ["single-account", "multi-account"]
         )
-        let mode = try options.choice("emptyTargetResolutionMode", among: ["fail", "skip"])
+        let mode = try options.readEnum("emptyTargetResolutionMode", among: ["fail", "skip"])
         self.skipsEmptyTargets = mode == "skip"
         json["experimentOptions"] = [
             "accountTargeting": .string(accounts), "emptyTargetResolutionMode": .string(mode),
         ]
-        json["targets"] = try members.object("targets").json
+        json["targets"] = try members.readObject("targets").json
         self.json = json
         try self.readStopConditions(members)
-        for entry in try members.entries("targets") { self.targets.append(try FISTarget(entry)) }
-        for entry in try members.entries("actions") {
+        for entry in try members.readMapEntries("targets") { self.targets.append(try FISTarget(entry)) }
+        for entry in try members.readMapEntries("actions") {
             self.actions.append(try FISAction(entry, among: self.targets))
         }
         try self.validateActionOrder()
     }
 
     private mutating func readStopConditions(_ members: FISInput) throws(ServiceFailure) {
-        let conditions = try members.list("stopConditions")
+        let conditions = try members.readList("stopConditions")
         guard !conditions.isEmpty else {
             throw .invalid("Missing required parameter: stopConditions")
         }
@@ -65,10 +65,10 @@ public struct ExperimentTemplate: Sendable {
         }
         for json in conditions {
             let condition = try FISInput(json, "A stop condition")
-            _ = try condition.required("source", max: 64)
-            let source = try condition.choice("source", among: ["none", "aws:cloudwatch:alarm"])
+            _ = try condition.requireString("source", max: 64)
+            let source = try condition.readEnum("source", among: ["none", "aws:cloudwatch:alarm"])
             guard source != "none" else { continue }
-            let arn = try condition.required("value", max: 2_048)
+            let arn = try condition.requireString("value", max: 2_048)
             guard ARNParts(arn) != nil else { throw .invalid("Invalid ARN: \(arn)") }
             self.stopAlarms.append(arn)
         }

@@ -4,7 +4,7 @@ import JSON
 /// An action of a template: what is done, to which target, and after which others.
 struct FISAction: Sendable {
     /// The behavior that the action's parameters request.
-    enum Intent: Equatable, Sendable {
+    enum RequestedBehavior: Equatable, Sendable {
         case wait
         case assertAlarms([String], states: [String])
         case pauseReplication
@@ -18,18 +18,18 @@ struct FISAction: Sendable {
     let name: String
     let startAfter: [String]
     let target: String?
-    private(set) var intent = Intent.wait
+    private(set) var intent = RequestedBehavior.wait
     /// The action's duration, in template seconds.
     private(set) var seconds: UInt64 = 0
 
     init(_ entry: JSONValue.Member, among targets: [FISTarget]) throws(ServiceFailure) {
         let members = try FISInput(entry.value, "Action \(entry.name)")
-        let id = try members.required("actionId", max: 128)
-        _ = try members.text("description", max: 512)
-        let parameters = try members.stringMap("parameters", max: 1_024)
-        let named = try members.stringMap("targets", max: 64).json.members ?? []
+        let id = try members.requireString("actionId", max: 128)
+        _ = try members.readString("description", max: 512)
+        let parameters = try members.readStringMap("parameters", max: 1_024)
+        let named = try members.readStringMap("targets", max: 64).json.members ?? []
         self.name = entry.name
-        self.startAfter = Set(try members.texts("startAfter")).sorted()
+        self.startAfter = Set(try members.readStrings("startAfter")).sorted()
         self.target = named.first?.value.string
         for use in named where !targets.contains(where: { $0.name == use.value.string }) {
             throw .invalid(
@@ -65,7 +65,7 @@ struct FISAction: Sendable {
                 "Missing required parameter '\(lacking.rawValue)' in action \(self.name)."
             )
         }
-        if let text = parameters["duration"]?.string { self.seconds = try FISDurations.duration(text) }
+        if let text = parameters["duration"]?.string { self.seconds = try FISDurations.parseActionDuration(text) }
         switch type.kind {
         case .wait: self.intent = .wait
         case .pauseReplication: self.intent = .pauseReplication
@@ -78,25 +78,25 @@ struct FISAction: Sendable {
         }
     }
 
-    private static func commaSeparated(_ value: JSONValue?) -> [String] {
+    private static func splitAtCommas(_ value: JSONValue?) -> [String] {
         (value?.string ?? "").split(separator: ",").map { String($0.drop { $0 == " " }) }
     }
 
-    private static func parseAssertion(_ parameters: FISInput) throws(ServiceFailure) -> Intent {
-        let arns = self.commaSeparated(parameters["alarmArns"])
+    private static func parseAssertion(_ parameters: FISInput) throws(ServiceFailure) -> RequestedBehavior {
+        let arns = self.splitAtCommas(parameters["alarmArns"])
         guard (1...FISQuotas.arnsMax).contains(arns.count),
             arns.allSatisfy({ ARNParts($0) != nil })
         else { throw .invalid("'alarmArns' must be 1 to \(FISQuotas.arnsMax) ARNs of alarms.") }
-        let states = self.commaSeparated(parameters["alarmStates"])
+        let states = self.splitAtCommas(parameters["alarmStates"])
         guard !states.isEmpty, states.allSatisfy(["OK", "ALARM", "INSUFFICIENT_DATA"].contains)
         else { throw .invalid("'alarmStates' must be of OK, ALARM, INSUFFICIENT_DATA.") }
         return .assertAlarms(arns, states: states)
     }
 
-    private static func parseDisruption(_ parameters: FISInput) throws(ServiceFailure) -> Intent {
+    private static func parseDisruption(_ parameters: FISInput) throws(ServiceFailure) -> RequestedBehavior {
         let ours = ["all", "availability-zone", "dynamodb"]
         let others = ["prefix-list", "s3", "s3express", "vpc"]
-        let scope = try parameters.choice("scope", among: ours + others)
+        let scope = try parameters.readEnum("scope", among: ours + others)
         guard ours.contains(scope) else {
             return .unsupported("The scope \(scope) does not concern DynamoDB.")
         }
@@ -106,12 +106,12 @@ struct FISAction: Sendable {
     private static func parseErrorInjection(
         _ error: String,
         _ parameters: FISInput
-    ) throws(ServiceFailure) -> Intent {
-        let service = try parameters.choice("service", among: ["dynamodb", "ec2", "kinesis"])
+    ) throws(ServiceFailure) -> RequestedBehavior {
+        let service = try parameters.readEnum("service", among: ["dynamodb", "ec2", "kinesis"])
         guard let percentage = Int(parameters["percentage"]?.string ?? ""),
             (1...100).contains(percentage)
         else { throw .invalid("'percentage' must be within a range of 1 to 100.") }
-        let operations = self.commaSeparated(parameters["operations"])
+        let operations = self.splitAtCommas(parameters["operations"])
         guard !operations.isEmpty else { throw .invalid("'operations' must name one, or be *.") }
         guard service == "dynamodb" else { return .unsupported("Atoll does not serve \(service).") }
         let named = operations.contains("*") ? [] : operations
@@ -134,7 +134,7 @@ struct FISAction: Sendable {
         }
         let text = parameters["documentParameters"]?.string ?? "{}"
         let given = try FISInput(try? JSONValue(parsing: Array(text.utf8)), "'documentParameters'")
-        self.seconds = try FISDurations.duration(try given.text("duration", max: 32) ?? "PT10M")
+        self.seconds = try FISDurations.parseActionDuration(try given.readString("duration", max: 32) ?? "PT10M")
         var plan = InjectedErrorPlan("AccessDeniedException", operations: Self.denied)
         plan.table = ARNParts.nonPlaceholder(given["tableName"]?.string)
         self.intent = .errors(plan, region: ARNParts.nonPlaceholder(given["targetRegion"]?.string))

@@ -55,9 +55,9 @@ struct FISActionType: Sendable {
             required: [.duration],
             target: ("Tables", .globalTable)
         ),
-        .apiError("internal", "InternalServerError"),
-        .apiError("throttle", "ThrottlingException"),
-        .apiError("unavailable", "ServiceUnavailableException"),
+        .makeAPIErrorAction("internal", "InternalServerError"),
+        .makeAPIErrorAction("throttle", "ThrottlingException"),
+        .makeAPIErrorAction("unavailable", "ServiceUnavailableException"),
         FISActionType(id: "aws:fis:wait", kind: .wait, description: "Waits.", required: [.duration]),
         FISActionType(
             id: "aws:network:disrupt-connectivity",
@@ -67,8 +67,8 @@ struct FISActionType: Sendable {
             optional: [.prefixListIdentifier],
             target: ("Subnets", .subnet)
         ),
-        .disruptRegions("route-table", "Subnets", .subnet),
-        .disruptRegions("transit-gateway", "TransitGateways", .transitGateway),
+        .makeCrossRegionAction("route-table", targetKey: "Subnets", type: .subnet),
+        .makeCrossRegionAction("transit-gateway", targetKey: "TransitGateways", type: .transitGateway),
         FISActionType(
             id: "aws:ssm:start-automation-execution",
             kind: .automation,
@@ -79,7 +79,7 @@ struct FISActionType: Sendable {
         ),
     ]
 
-    private static func apiError(_ word: String, _ error: String) -> FISActionType {
+    private static func makeAPIErrorAction(_ word: String, _ error: String) -> FISActionType {
         FISActionType(
             id: "aws:fis:inject-api-\(word)-error",
             kind: .apiError(error),
@@ -89,10 +89,10 @@ struct FISActionType: Sendable {
         )
     }
 
-    private static func disruptRegions(
+    private static func makeCrossRegionAction(
         _ word: String,
-        _ key: String,
-        _ type: FISResourceType
+        targetKey key: String,
+        type: FISResourceType
     ) -> FISActionType {
         FISActionType(
             id: "aws:network:\(word)-disrupt-cross-region-connectivity",
@@ -104,7 +104,7 @@ struct FISActionType: Sendable {
     }
 
     /// Returns the action as `GetAction` describes it.
-    func json(in region: String) -> JSONValue {
+    func toJSON(in region: String) -> JSONValue {
         let parameters = (self.required + self.optional).map { parameter in
             let isRequired = JSONValue.bool(self.required.contains(parameter))
             return JSONValue.Member(

@@ -7,9 +7,9 @@ public enum FISDurations {
     public static let minuteTag = "atoll:minute"
     private static let minute: Nanoseconds = .seconds(60)
 
-    /// The seconds of an action's `duration`.
-    static func duration(_ text: String) throws(ServiceFailure) -> UInt64 {
-        guard let seconds = self.seconds(iso: text) else {
+    /// The seconds of an action's `parseActionDuration`.
+    static func parseActionDuration(_ text: String) throws(ServiceFailure) -> UInt64 {
+        guard let seconds = self.parseISO8601(text) else {
             throw .invalid("'duration' must be in ISO 8601 format, such as PT5M.")
         }
         let (least, most) = (FISQuotas.minutes.lowerBound, FISQuotas.minutes.upperBound)
@@ -20,7 +20,7 @@ public enum FISDurations {
     }
 
     /// Parses an ISO 8601 duration such as `PT1H30M` or `P1D`.
-    static func seconds(iso text: String) -> UInt64? {
+    static func parseISO8601(_ text: String) -> UInt64? {
         let parts = text.split(separator: "T", omittingEmptySubsequences: false)
         guard text.hasPrefix("P"), parts.count <= 2, parts.last != "", text != "P",
             let days = self.parseComponents(parts[0].dropFirst(), [("D", 86_400)]),
@@ -42,7 +42,7 @@ public enum FISDurations {
     }
 
     /// Parses the value of ``minuteTag``.
-    public static func minuteLength(_ text: String?) throws(ServiceFailure) -> Nanoseconds {
+    public static func parseMinuteLength(_ text: String?) throws(ServiceFailure) -> Nanoseconds {
         guard let text else { return self.minute }
         let digits = text.prefix { $0.isNumber }
         let units: [Substring: Nanoseconds] = ["ms": .milliseconds(1), "s": .seconds(1)]

@@ -4,7 +4,7 @@ import Primitives
 
 /// A target of a template: resources of one type, named or tagged, and how many of them.
 struct FISTarget: Sendable {
-    private enum Selection: Sendable {
+    private enum SelectionMode: Sendable {
         case all
         case count(Int)
         case percent(Int)
@@ -25,7 +25,7 @@ struct FISTarget: Sendable {
     let type: String
     private(set) var arns: [ARNParts] = []
     let tags: [Tag]
-    private let selection: Selection
+    private let selection: SelectionMode
     /// The zones to which the target is restricted, or all if empty.
     private(set) var zones: [String] = []
 
@@ -34,13 +34,13 @@ struct FISTarget: Sendable {
     init(_ entry: JSONValue.Member) throws(ServiceFailure) {
         let members = try FISInput(entry.value, "Target \(entry.name)")
         self.name = entry.name
-        self.type = try members.required("resourceType", max: 128)
-        self.selection = try Self.parseSelection(try members.required("selectionMode", max: 64))
-        self.tags = (try members.tags("resourceTags").members ?? []).map {
+        self.type = try members.requireString("resourceType", max: 128)
+        self.selection = try Self.parseSelection(try members.requireString("selectionMode", max: 64))
+        self.tags = (try members.readTags("resourceTags").members ?? []).map {
             Tag($0.name, $0.value.string ?? "")
         }
-        let parameters = try members.stringMap("parameters", max: 1_024)
-        let arns = try members.texts("resourceArns")
+        let parameters = try members.readStringMap("parameters", max: 1_024)
+        let arns = try members.readStrings("resourceArns")
         guard arns.count <= FISQuotas.arnsMax else { throw .tooLong("resourceArns") }
         for arn in arns {
             guard let name = ARNParts(arn) else { throw .invalid("Invalid ARN: \(arn)") }
@@ -53,17 +53,17 @@ struct FISTarget: Sendable {
             throw .invalid("Target \(entry.name) needs resourceArns, resourceTags or parameters.")
         }
         if let zone = parameters["availabilityZoneIdentifier"]?.string { self.zones = [zone] }
-        for json in try members.list("filters") {
+        for json in try members.readList("filters") {
             let filter = try FISInput(json, "A filter")
-            let path = try filter.required("path", max: 256)
-            let values = try filter.texts("values")
+            let path = try filter.requireString("path", max: 256)
+            let values = try filter.readStrings("values")
             if ["AvailabilityZone", "AvailabilityZoneId"].contains(path) { self.zones = values }
             // Ignoring the filter would disrupt tables that the template excludes.
             if self.targetsTables { throw .invalid("Atoll cannot filter tables by \(path).") }
         }
     }
 
-    private static func parseSelection(_ text: String) throws(ServiceFailure) -> Selection {
+    private static func parseSelection(_ text: String) throws(ServiceFailure) -> SelectionMode {
         if text == "ALL" { return .all }
         let word = text.prefix { $0 != "(" }
         if text.hasSuffix(")"), let number = Int(text.dropFirst(word.count + 1).dropLast()) {
@@ -76,7 +76,7 @@ struct FISTarget: Sendable {
     // MARK: Resolution
 
     func resolve(in inventory: FISTargetInventory, _ random: inout SplitMix64) -> Resolution {
-        let all = self.candidates(in: inventory)
+        let all = self.matchingResources(in: inventory)
         guard case .found(let names) = all else { return all }
         let count =
             switch self.selection {
@@ -88,7 +88,7 @@ struct FISTarget: Sendable {
         return .found(names.sorted().shuffled(using: &random).prefix(count).sorted())
     }
 
-    private func candidates(in inventory: FISTargetInventory) -> Resolution {
+    private func matchingResources(in inventory: FISTargetInventory) -> Resolution {
         switch FISResourceType(rawValue: self.type) {
         case nil: return .empty("Atoll has no resource of type \(self.type).")
         case .transitGateway, .role: return .found([inventory.region])

@@ -7,23 +7,23 @@ public enum DownCommand {
     private static let timeout: UInt64 = 20_000_000_000
 
     static func run(_ command: ParsedCommand, _ console: Console) throws(ClusterError) -> Int32 {
-        try ClusterDirectory.awaitStarts(of: command.value("--cluster"))
-        guard command.has("--all") else {
-            return try self.stop(
-                ClusterDirectory.running(named: command.value("--cluster")),
-                console
+        try ClusterDirectory.awaitStarts(of: command.optionValue("--cluster"))
+        guard command.hasOption("--all") else {
+            return try self.stopCluster(
+                ClusterDirectory.runningCluster(named: command.optionValue("--cluster")),
+                console: console
             )
         }
         let running = ClusterDirectory.running
         if running.isEmpty { console.print("no cluster is running in \(ClusterDirectory.root)\n") }
         var code = ExitCode.success
-        for state in running { code = max(code, try self.stop(state, console)) }
+        for state in running { code = max(code, try self.stopCluster(state, console: console)) }
         return code
     }
 
-    private static func stop(
+    private static func stopCluster(
         _ state: ClusterState,
-        _ console: Console
+        console: Console
     ) throws(ClusterError) -> Int32 {
         state.restrictConnectionsIfClosed()
         do throws(ClusterError) {
@@ -46,12 +46,12 @@ public enum DownCommand {
             return ExitCode.success
         }
         let end = ClusterState.read(from: directory) ?? state
-        console.print(self.text(end, directory: directory.path))
+        console.print(self.stoppedMessage(for: end, directory: directory.path))
         return ExitCode.success
     }
 
     /// Returns the message for a cluster that has just stopped.
-    public static func text(_ state: ClusterState, directory: String) -> String {
+    public static func stoppedMessage(for state: ClusterState, directory: String) -> String {
         var text = "stopped \(state.name); its data stays in \(directory)\n"
         if state.isAttached { text = "detached from \(state.name); no node was stopped\n" }
         if state.startCommand != "atoll up" { text += "to start it again: \(state.startCommand)\n" }

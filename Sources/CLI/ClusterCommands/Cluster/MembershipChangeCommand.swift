@@ -19,24 +19,24 @@ struct MembershipChangeCommand {
     /// The minimum time between progress lines when the output is not a terminal.
     private static let lineInterval: UInt64 = 5_000_000_000
 
-    private var printsText: Bool { !self.command.has("--json") }
+    private var printsText: Bool { !self.command.hasOption("--json") }
 
     func run() throws(ClusterError) -> Int32 {
         let name = self.command.spec.verb
         guard name != "wait" else {
             if let change = try self.client.call(SupervisorAPI.change).value {
-                return try self.follow(change, of: [:])
+                return try self.followProgress(of: change, plan: [:])
             }
-            self.show("no changes since the cluster started\n", ["change": .null])
+            self.printResult(text: "no changes since the cluster started\n", json: ["change": .null])
             return ExitCode.success
         }
-        let (plan, json) = try self.submit(
-            name == "plan" ? SupervisorAPI.planChange : SupervisorAPI.startChange
+        let (plan, json) = try self.submitChange(
+            to: name == "plan" ? SupervisorAPI.planChange : SupervisorAPI.startChange
         )
-        let text = plan.text(self.console.style) + self.retainedReplicasText(plan)
+        let text = plan.render(self.console.style) + self.retainedReplicasText(plan)
         if let rejection = plan.refusals.first {
             let isOfFile = name == "plan" || name == "apply"
-            self.show(isOfFile ? text + plan.rejectionText(self.console.style) : "", json)
+            self.printResult(text: isOfFile ? text + plan.rejectionText(self.console.style) : "", json: json)
             guard isOfFile else { throw ClusterError(rejection.reason, hint: rejection.wayOut) }
             throw ClusterError(
                 name == "plan" ? "this plan cannot be applied" : "nothing was changed",
@@ -44,18 +44,18 @@ struct MembershipChangeCommand {
             )
         }
         guard name != "plan", let change = plan.change else {
-            self.show(text + self.advice(plan), json)
+            self.printResult(text: text + self.nextStepHint(for: plan), json: json)
             return ExitCode.success
         }
         if self.printsText { self.console.print(text) }
-        return try self.follow(change, of: json)
+        return try self.followProgress(of: change, plan: json)
     }
 
     /// Returns the plan, even if it was rejected, and the JSON that `--json` prints.
-    private func submit(_ route: Route<ChangeSpec, ChangePlan>) throws(ClusterError) -> (
+    private func submitChange(to route: Route<ChangeSpec, ChangePlan>) throws(ClusterError) -> (
         ChangePlan, JSONValue
     ) {
-        switch try self.client.attempt(route, self.spec(), timeoutMilliseconds: 180_000) {
+        switch try self.client.callReturningResult(route, self.makeChangeSpec(), timeoutMilliseconds: 180_000) {
         case .success(let reply): return (reply.value, reply.json)
         case .failure(let error):
             if let plan = try? error.details.decoded(as: ChangePlan.self) {
@@ -66,7 +66,7 @@ struct MembershipChangeCommand {
         }
     }
 
-    private func show(_ text: String, _ json: JSONValue) {
+    private func printResult(text: String, json: JSONValue) {
         self.console.print(json, for: self.command, or: text)
     }
 
@@ -86,29 +86,29 @@ struct MembershipChangeCommand {
                 ? "splits, merges or deleted tables" : "the streams or exports of deleted tables"
             text +=
                 "  \(moves.region): the total includes "
-                + "\(DisplayFormat.count(moves.replicas - serving, "replica")) kept for \(purpose)\n"
+                + "\(DisplayFormat.pluralize(moves.replicas - serving, "replica")) kept for \(purpose)\n"
         }
         return text
     }
 
     /// Suggests the next step for a plan that was not started.
-    private func advice(_ plan: ChangePlan) -> String {
-        let notice = plan.change?.notice(self.console.style) ?? ""
+    private func nextStepHint(for plan: ChangePlan) -> String {
+        let notice = plan.change?.renderProgress(self.console.style) ?? ""
         guard !plan.differences.isEmpty else {
             return notice + "nothing to change: the cluster matches the file\n"
         }
-        let file = self.command.positional(0).map { " " + Escape.shell($0) } ?? ""
-        let replicas = self.command.has("--without-replicas") ? " --without-replicas" : ""
+        let file = self.command.positional(at: 0).map { " " + Escape.shell($0) } ?? ""
+        let replicas = self.command.hasOption("--without-replicas") ? " --without-replicas" : ""
         return notice
             + "to apply this to the running cluster: atoll cluster apply\(file)\(replicas)"
             + self.command.clusterOption + "\n"
     }
 
-    private func spec() throws(ClusterError) -> ChangeSpec {
+    private func makeChangeSpec() throws(ClusterError) -> ChangeSpec {
         let command = self.command
         switch command.spec.name {
         case "node add":
-            let text = command.value("--count") ?? "1"
+            let text = command.optionValue("--count") ?? "1"
             guard let count = Int(text), count > 0 else {
                 throw ClusterError(
                     "--count \(text) is not a positive number",
@@ -117,25 +117,25 @@ struct MembershipChangeCommand {
             }
             return ChangeSpec {
                 ($0.kind, $0.region) = ("add", command.positionals[0])
-                ($0.count, $0.zone) = (count, command.value("--zone"))
+                ($0.count, $0.zone) = (count, command.optionValue("--zone"))
             }
         case "node remove", "node replace":
             return ChangeSpec { ($0.kind, $0.node) = (command.spec.verb, command.positionals[0]) }
         default:
-            let (path, bytes) = try self.file()
+            let (path, bytes) = try self.readTopologyFile()
             return ChangeSpec {
                 ($0.kind, $0.path, $0.text) = ("file", path, String(decoding: bytes, as: UTF8.self))
-                $0.replicas = !command.has("--without-replicas")
+                $0.replicas = !command.hasOption("--without-replicas")
             }
         }
     }
 
-    private func file() throws(ClusterError) -> (path: String, bytes: [UInt8]) {
+    private func readTopologyFile() throws(ClusterError) -> (path: String, bytes: [UInt8]) {
         let cluster = self.client.cluster
         do throws(TopologyError) {
-            let word = self.command.positional(0) ?? cluster.topology
+            let word = self.command.positional(at: 0) ?? cluster.topology
             let source = try TopologySource(nameOrPath: word, defaultName: cluster.name)
-            return (Files.absolute(source.topology.path), source.bytes)
+            return (Files.absolutePath(source.topology.path), source.bytes)
         } catch {
             throw ClusterError(
                 "this topology cannot be read"
@@ -147,13 +147,13 @@ struct MembershipChangeCommand {
 
     // MARK: Progress
 
-    private func follow(_ change: ChangeStatus, of plan: JSONValue) throws(ClusterError) -> Int32 {
+    private func followProgress(of change: ChangeStatus, plan: JSONValue) throws(ClusterError) -> Int32 {
         let end = try MainLoop.run { loop throws(ClusterError) in
-            try await self.waitForEnd(of: change, loop)
+            try await self.waitForCompletion(of: change, on: loop)
         }
         var json = plan
         json["change"] = JSONValue(encoding: end)
-        self.show(end.result(self.console.style), json)
+        self.printResult(text: end.renderFinalReport(self.console.style), json: json)
         let calledBack = end.calledBack.dropFirst(change.calledBack.count)
         guard calledBack.isEmpty || ["wait", "remove"].contains(self.command.spec.verb) else {
             let names = calledBack.joined(separator: ", ")
@@ -167,7 +167,7 @@ struct MembershipChangeCommand {
         }
     }
 
-    @MainLoop private func waitForEnd(of first: ChangeStatus, _ loop: EventLoop) async throws(ClusterError)
+    @MainLoop private func waitForCompletion(of first: ChangeStatus, on loop: EventLoop) async throws(ClusterError)
         -> ChangeStatus
     {
         let isTerminal = isatty(STDOUT_FILENO) == 1

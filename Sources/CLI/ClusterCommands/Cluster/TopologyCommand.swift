@@ -5,10 +5,10 @@ public import Topology
 /// `atoll topology`: looks at topology files without starting anything.
 public enum TopologyCommand {
     static func run(_ command: ParsedCommand, _ console: Console) -> Int32 {
-        let name = command.positional(0) ?? StartCommand.defaultTopology
+        let name = command.positional(at: 0) ?? StartCommand.defaultTopology
         let result =
             command.spec.verb == "check"
-            ? self.check(name) : self.show(name, asJSON: command.has("--json"))
+            ? self.check(name) : self.show(name, asJSON: command.hasOption("--json"))
         console.print(result.output)
         return result.exitCode
     }
@@ -18,9 +18,9 @@ public enum TopologyCommand {
         _ nameOrPath: String,
         files: TopologyFiles = .standard
     ) -> (output: String, exitCode: Int32) {
-        self.load(nameOrPath, files) { topology in
-            let regions = DisplayFormat.count(topology.regions.count, "region")
-            let nodes = DisplayFormat.count(topology.nodes.count, "node")
+        self.loadAndRender(nameOrPath, files: files) { topology in
+            let regions = DisplayFormat.pluralize(topology.regions.count, "region")
+            let nodes = DisplayFormat.pluralize(topology.nodes.count, "node")
             return "\(topology.path): ok: \(regions), \(nodes), "
                 + "replication factor \(topology.replicationFactor)\n"
         }
@@ -32,13 +32,13 @@ public enum TopologyCommand {
         asJSON: Bool,
         files: TopologyFiles = .standard
     ) -> (output: String, exitCode: Int32) {
-        self.load(nameOrPath, files) { asJSON ? $0.json.pretty() + "\n" : $0.table }
+        self.loadAndRender(nameOrPath, files: files) { asJSON ? $0.json.prettyPrinted() + "\n" : $0.table }
     }
 
-    private static func load(
+    private static func loadAndRender(
         _ nameOrPath: String,
-        _ files: TopologyFiles,
-        _ output: (Topology) -> String
+        files: TopologyFiles,
+        render output: (Topology) -> String
     ) -> (output: String, exitCode: Int32) {
         do throws(TopologyError) {
             return (output(try Topology.load(nameOrPath: nameOrPath, files: files)), ExitCode.success)

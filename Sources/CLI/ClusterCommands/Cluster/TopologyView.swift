@@ -11,7 +11,7 @@ extension Topology {
     public var table: String {
         var text = "\(self.name)  (\(self.path))\n"
         text += "  replication factor \(self.replicationFactor), "
-        text += "\(DisplayFormat.count(self.partitionsPerNewTable, "partition")) per table, "
+        text += "\(DisplayFormat.pluralize(self.partitionsPerNewTable, "partition")) per table, "
         text += "durability \(self.durability.rawValue), stamps \(self.timestamps.rawValue)\n"
         text += "  gateway http://127.0.0.1:\(self.gatewayPort), control port \(self.controlPort), "
         text += "default region \(self.region(self.defaultRegion).name)\n"
@@ -19,8 +19,8 @@ extension Topology {
         if !self.replication.isNone {
             text +=
                 "  added replication lag: "
-                + "\(Quantity.text(nanoseconds: self.replication.delay)) to "
-            text += "\(Quantity.text(nanoseconds: self.replication.longest))\n"
+                + "\(Quantity.format(nanoseconds: self.replication.delay)) to "
+            text += "\(Quantity.format(nanoseconds: self.replication.longest))\n"
         }
         if self.tables.time.factor != 1 {
             text += "  long timeouts run at \(self.tables.time.text)\n"
@@ -50,14 +50,14 @@ extension Topology {
         return table.rendered(.plain)
     }
 
-    private var daxPlans: [DaxPlan] {
-        ClusterPorts(self, offset: 0).map { DaxPlan.declared(self, $0) } ?? []
+    private var daxPlans: [DaxClusterLayout] {
+        ClusterPorts(self, offset: 0).map { DaxClusterLayout.declaredClusters(in: self, ports: $0) } ?? []
     }
 
     private var daxTable: String {
         let plans = self.daxPlans
         guard !plans.isEmpty else { return "" }
-        return "\n" + DaxTables(clusters: plans.map(\.status), style: .plain).endpoints
+        return "\n" + DaxStatusView(clusters: plans.map(\.status), style: .plain).endpoints
             + plans.map { "  \($0.label): \($0.settings.text)\n" }.joined()
     }
 
@@ -77,16 +77,16 @@ extension Topology {
                 let far: [TableCell]? = node.host.map {
                     [.number("\(node.agentPort)"), .plain($0)]
                 }
-                table.addRow(cells + (far ?? []) + (hasClocks ? [.plain(Self.text(node.clock))] : []))
+                table.addRow(cells + (far ?? []) + (hasClocks ? [.plain(Self.formatClock(node.clock))] : []))
             }
         }
         return table.rendered(.plain)
     }
 
-    private static func text(_ clock: ClockSettings) -> String {
+    private static func formatClock(_ clock: ClockSettings) -> String {
         var parts: [String] = []
         if clock.offsetNanoseconds != 0 {
-            parts.append(Quantity.text(signedNanoseconds: clock.offsetNanoseconds))
+            parts.append(Quantity.format(signedNanoseconds: clock.offsetNanoseconds))
         }
         if clock.driftPPM != 0 {
             parts.append("\(clock.driftPPM > 0 ? "+" : "")\(clock.driftPPM)ppm")
@@ -98,8 +98,8 @@ extension Topology {
         var table = ReportTable(indent: 2, headings: [""] + self.regions.map(\.name))
         for source in self.regions {
             let cells = self.regions.map { target -> TableCell in
-                let trip = self.roundTrip(source.id, target.id)
-                return .number(source.id == target.id ? "·" : Quantity.milliseconds(trip))
+                let trip = self.roundTripTime(from: source.id, to: target.id)
+                return .number(source.id == target.id ? "·" : Quantity.formatMilliseconds(trip))
             }
             table.addRow([.plain(source.name)] + cells)
         }
@@ -119,17 +119,17 @@ extension Topology {
                 else { continue }
                 isEmpty = false
                 let metrics = [
-                    Quantity.text(nanoseconds: link.latency),
-                    Quantity.text(nanoseconds: link.jitter),
-                    Quantity.text(partsPerMillion: link.lossPerMillion),
-                    link.bandwidth.map { Quantity.text(bandwidth: $0) } ?? "unlimited",
+                    Quantity.format(nanoseconds: link.latency),
+                    Quantity.format(nanoseconds: link.jitter),
+                    Quantity.format(partsPerMillion: link.lossPerMillion),
+                    link.bandwidth.map { Quantity.format(bandwidth: $0) } ?? "unlimited",
                 ]
                 table.addRow([.plain(source.name), .plain(target.name)] + metrics.map { .number($0) })
             }
         }
         var text = ""
         if self.zoneLatency > 0 {
-            let delay = Quantity.text(nanoseconds: self.zoneLatency)
+            let delay = Quantity.format(nanoseconds: self.zoneLatency)
             text += "\n  one-way latency between zones of a region: \(delay)\n"
         }
         return isEmpty ? text : text + "\n" + table.rendered(.plain)
@@ -142,7 +142,7 @@ extension Topology {
     /// Durations are in nanoseconds, bandwidths in bytes a second, losses in parts per million.
     public var json: JSONValue {
         let links = self.regions.flatMap { source in
-            self.regions.filter { $0.id != source.id }.map { self.json(source, $0) }
+            self.regions.filter { $0.id != source.id }.map { self.encodeLink(from: source, to: $0) }
         }
         return [
             "name": .string(self.name),
@@ -182,14 +182,14 @@ extension Topology {
             "backupLimit": .integer(self.tables.backupLimit),
             "exportPeriodNs": .integer(self.tables.exportPeriod),
             "s3Port": self.tables.s3Port.map { .integer($0) } ?? .null,
-            "globalEndpoint": self.routing.map(self.json) ?? .null,
-            "regions": .array(self.regions.map(self.json)),
+            "globalEndpoint": self.routing.map(self.encodeRouting) ?? .null,
+            "regions": .array(self.regions.map(self.encodeRegion)),
             "links": .array(links),
             "dax": .array(self.daxPlans.map(\.json)),
         ]
     }
 
-    private func json(_ routing: RoutingSettings) -> JSONValue {
+    private func encodeRouting(_ routing: RoutingSettings) -> JSONValue {
         let weights = self.regions.map { region -> JSONValue in
             ["region": .string(region.name), "weight": .integer(routing.weight(of: region.name))]
         }
@@ -204,7 +204,7 @@ extension Topology {
         ]
     }
 
-    private func json(_ region: Region) -> JSONValue {
+    private func encodeRegion(_ region: Region) -> JSONValue {
         let nodes = self.ringShares(in: region).map { node, share -> JSONValue in
             [
                 "id": .integer(node.id.index), "name": .string(node.name),
@@ -223,12 +223,12 @@ extension Topology {
         ]
     }
 
-    private func json(_ source: Region, _ target: Region) -> JSONValue {
+    private func encodeLink(from source: Region, to target: Region) -> JSONValue {
         let link = self.linkSettings(from: source.id, to: target.id)
         return [
             "from": .string(source.name), "to": .string(target.name),
             "latencyNs": .integer(link.latency),
-            "roundTripNs": .integer(self.roundTrip(source.id, target.id)),
+            "roundTripNs": .integer(self.roundTripTime(from: source.id, to: target.id)),
             "jitterNs": .integer(link.jitter), "lossPPM": .integer(link.lossPerMillion),
             "bandwidthBytes": link.bandwidth.map { .integer($0) } ?? .null,
         ]

@@ -24,7 +24,7 @@ struct UpgradeCommand {
     private static let timeoutMilliseconds = 3_600_000
 
     static func run(_ command: ParsedCommand, _ console: Console) throws(ClusterError) -> Int32 {
-        guard let file = command.value("--binary") else {
+        guard let file = command.optionValue("--binary") else {
             throw ClusterError(
                 "\"atoll cluster upgrade\" needs --binary FILE",
                 hint: "For example: atoll cluster upgrade --binary .build/release/atoll"
@@ -33,21 +33,21 @@ struct UpgradeCommand {
         let client = try ControlClient(for: command)
         var upgrade = UpgradeCommand(command: command, console: console, client: client)
         var failure: ClusterError?
-        do throws(ClusterError) { try upgrade.run(file) } catch { failure = error }
+        do throws(ClusterError) { try upgrade.upgradeNodes(toBinary: file) } catch { failure = error }
         upgrade.printResult(failure)
         return failure == nil ? ExitCode.success : ExitCode.failed
     }
 
-    private mutating func run(_ file: String) throws(ClusterError) {
+    private mutating func upgradeNodes(toBinary file: String) throws(ClusterError) {
         let store = BinaryStore(ClusterDirectory(path: self.client.cluster.directory))
         let program = try MainLoop.run { loop throws(ClusterError) in
-            try await store.add(file, on: loop)
+            try await store.addBinary(file, on: loop)
         }
         self.report.program = program.json
-        let only = self.command.value("--only")
+        let only = self.command.optionValue("--only")
         let steps =
-            try self.send(UpgradeRequest { ($0.build, $0.only) = (program.build, only) }).steps ?? []
-        let count = DisplayFormat.count(steps.joined().count, "node")
+            try self.sendUpgradeRequest(UpgradeRequest { ($0.build, $0.only) = (program.build, only) }).steps ?? []
+        let count = DisplayFormat.pluralize(steps.joined().count, "node")
         self.printText(steps.isEmpty ? "nothing to do for " : "restarting \(count) with ")
         self.printText(program.text + "\n")
         let names = steps.map { $0.joined(separator: ", ") }
@@ -59,11 +59,11 @@ struct UpgradeCommand {
                 let request = UpgradeRequest {
                     ($0.build, $0.nodes, $0.more) = (program.build, nodes, nodes != steps.last)
                 }
-                let step = try self.send(request)
+                let step = try self.sendUpgradeRequest(request)
                 var json = JSONValue(encoding: step)
                 json["programs"] = nil
                 self.report.steps.append(json)
-                self.printText(self.text(of: step) + "\n")
+                self.printText(self.formatStepResult(step) + "\n")
             } catch {
                 self.printText(self.console.style.red("the upgrade stopped") + "\n")
                 let again = "To continue, run the same command again when the cluster is healthy"
@@ -76,11 +76,11 @@ struct UpgradeCommand {
     }
 
     /// Sends a request, and records in the report which processes run which binary.
-    private mutating func send(_ request: UpgradeRequest) throws(ClusterError) -> UpgradeResponse {
+    private mutating func sendUpgradeRequest(_ request: UpgradeRequest) throws(ClusterError) -> UpgradeResponse {
         // The previous list may be stale after this step.
         self.report.programs = .some(nil)
         let timeout = Self.timeoutMilliseconds
-        switch try self.client.attempt(SupervisorAPI.upgrade, request, timeoutMilliseconds: timeout)
+        switch try self.client.callReturningResult(SupervisorAPI.upgrade, request, timeoutMilliseconds: timeout)
         {
         case .success(let reply):
             self.report.programs = reply.value.programs
@@ -92,13 +92,13 @@ struct UpgradeCommand {
         }
     }
 
-    private func text(of step: UpgradeResponse) -> String {
-        func time(_ span: UInt64?) -> String { DisplayFormat.duration((span ?? 0) * 1_000_000) }
+    private func formatStepResult(_ step: UpgradeResponse) -> String {
+        func formatMilliseconds(_ span: UInt64?) -> String { DisplayFormat.duration((span ?? 0) * 1_000_000) }
         let style = self.console.style
-        let transferred = step.handedOver.map { "transferred \(DisplayFormat.count($0, "leader")), " }
+        let transferred = step.handedOver.map { "transferred \(DisplayFormat.pluralize($0, "leader")), " }
         let isNoticed = step.unnoticed == false
         return (transferred ?? "")
-            + "ready in \(time(step.readyMs)), caught up in \(time(step.caughtUpMs)) "
+            + "ready in \(formatMilliseconds(step.readyMs)), caught up in \(formatMilliseconds(step.caughtUpMs)) "
             + style.green("✓")
             + (isNoticed
                 ? style.yellow(
@@ -111,12 +111,12 @@ struct UpgradeCommand {
         self.printText(BinaryVersionView(self.report.programs.flatMap { $0 } ?? []).text)
         if let failure {
             (self.report.error, self.report.hint) = (failure.message, failure.hint)
-            self.console.error(failure.message, hint: failure.hint)
+            self.console.printError(failure.message, hint: failure.hint)
         }
-        if self.command.has("--json") { self.console.print(JSONValue(encoding: self.report)) }
+        if self.command.hasOption("--json") { self.console.print(JSONValue(encoding: self.report)) }
     }
 
     private func printText(_ text: String) {
-        if !self.command.has("--json") { self.console.print(text) }
+        if !self.command.hasOption("--json") { self.console.print(text) }
     }
 }

@@ -6,33 +6,33 @@ import Topology
 /// `atoll fault`: turns a command line into a ``FaultRequest`` and sends it to the supervisor.
 public enum FaultCommand {
     static func run(_ command: ParsedCommand, _ console: Console) throws(ClusterError) -> Int32 {
-        var request = try self.request(command)
+        var request = try self.makeRequest(from: command)
         // Programs that use the former name expect it in the response.
         request.usesFormerName = command.alias == "fault pause"
         if case .endpoint(let outage) = request.spec, outage.shape == nil, !outage.refuse,
-            !outage.blackhole, command.has("--error") || command.has("--latency")
+            !outage.blackhole, command.hasOption("--error") || command.hasOption("--latency")
         {
-            let shape = command.has("--error") ? "errors" : "slow"
-            console.error("omitting --shape is deprecated; use --shape \(shape)")
+            let shape = command.hasOption("--error") ? "errors" : "slow"
+            console.printError("omitting --shape is deprecated; use --shape \(shape)")
         }
         let client = try ControlClient(for: command)
         let view = FaultView(console.style, clusterOption: command.clusterOption)
-        let printsText = !command.has("--json")
-        switch try client.attempt(SupervisorAPI.injectFault, request, timeoutMilliseconds: 120_000)
+        let printsText = !command.hasOption("--json")
+        switch try client.callReturningResult(SupervisorAPI.injectFault, request, timeoutMilliseconds: 120_000)
         {
         case .failure(let error):
             if !printsText { console.print(error.details) }
             if printsText, let failure = try? error.details.decoded(as: FaultFailure.self) {
-                console.print(view.table(of: failure.measurements))
+                console.print(view.renderMeasurements(failure.measurements))
             }
             throw ClusterError(error.message, hint: error.hint ?? "")
         case .success(var reply):
-            if printsText { console.print(view.injected(reply.value)) }
+            if printsText { console.print(view.renderInjectedFault(reply.value)) }
             var isRebuilt = true
             // A killed node is rebuilt only after its heal.
             if reply.value.wipes, request.kind == .restart {
                 let rebuild = RefillView(client: client, console: console, isShown: printsText)
-                (isRebuilt, reply.json["refill"]) = try rebuild.follow(reply.value)
+                (isRebuilt, reply.json["refill"]) = try rebuild.waitForRebuild(after: reply.value)
             }
             if !printsText { console.print(reply.json) }
             return self.exitCode(reply.value, isRebuilt: isRebuilt)
@@ -44,11 +44,11 @@ public enum FaultCommand {
         isRebuilt || fault.hasLostData ? ExitCode.success : ExitCode.failed
     }
 
-    public static func request(_ command: ParsedCommand) throws(ClusterError) -> FaultRequest {
-        var request = FaultRequest(try self.spec(command))
-        request.timing.forMs = try command.duration("--for").map { max(1, $0 / 1_000_000) } ?? 0
-        request.timing.everyMs = try command.duration("--every").map { max(1, $0 / 1_000_000) } ?? 0
-        guard let text = command.value("--count") else { return request }
+    public static func makeRequest(from command: ParsedCommand) throws(ClusterError) -> FaultRequest {
+        var request = FaultRequest(try self.parseFaultSpec(command))
+        request.timing.forMs = try command.durationOption("--for").map { max(1, $0 / 1_000_000) } ?? 0
+        request.timing.everyMs = try command.durationOption("--every").map { max(1, $0 / 1_000_000) } ?? 0
+        guard let text = command.optionValue("--count") else { return request }
         guard let count = UInt64(text), count > 0 else {
             throw ClusterError(
                 "--count \(text) is not a positive whole number",
@@ -59,70 +59,70 @@ public enum FaultCommand {
         return request
     }
 
-    private static func spec(_ command: ParsedCommand) throws(ClusterError) -> FaultSpec {
+    private static func parseFaultSpec(_ command: ParsedCommand) throws(ClusterError) -> FaultSpec {
         guard let kind = FaultSpec.Kind(rawValue: command.spec.verb) else {
             throw ClusterError(
                 "\(command.spec.verb) is a schedule of faults, not one fault",
                 hint: "Print its steps: atoll \(command.spec.name) --dry-run"
             )
         }
-        let (first, second) = (command.positional(0) ?? "", command.positional(1))
-        let (oneWay, tables) = (command.has("--one-way"), command.values("--table"))
-        let region = command.value("--region")
+        let (first, second) = (command.positional(at: 0) ?? "", command.positional(at: 1))
+        let (oneWay, tables) = (command.hasOption("--one-way"), command.optionValues("--table"))
+        let region = command.optionValue("--region")
         switch kind {
         case .kill, .restart:
             var options = FaultSpec.Kill { $0.target = first }
-            (options.wipe, options.force) = (command.has("--wipe"), command.has("--force"))
-            options.leader = try self.leader(command)
+            (options.wipe, options.force) = (command.hasOption("--wipe"), command.hasOption("--force"))
+            options.leader = try self.parseLeaderTarget(command)
             return kind == .kill ? .kill(options) : .restart(options)
         case .freeze, .pause:
-            let leader = try self.leader(command)
+            let leader = try self.parseLeaderTarget(command)
             return .freeze(.init { ($0.target, $0.leader) = (first, leader) })
         case .partition:
             var cut = FaultSpec.Partition {
                 ($0.a, $0.b, $0.oneWay) = (first, second ?? "", oneWay)
             }
-            cut.leader = try self.leader(command)
+            cut.leader = try self.parseLeaderTarget(command)
             return .partition(cut)
         case .slow:
             var slow = FaultSpec.Slow { ($0.a, $0.b, $0.oneWay) = (first, second ?? "", oneWay) }
-            slow.leader = try self.leader(command)
-            slow.latencyUs = try (command.duration("--latency") ?? 0) / 1_000
-            slow.jitterUs = try (command.duration("--jitter") ?? 0) / 1_000
-            slow.lossPpm = UInt64(try command.read("--loss", .ratio, Quantity.partsPerMillion) ?? 0)
-            slow.bandwidth = try command.read("--bandwidth", .bandwidth, Quantity.bandwidth) ?? 0
+            slow.leader = try self.parseLeaderTarget(command)
+            slow.latencyUs = try (command.durationOption("--latency") ?? 0) / 1_000
+            slow.jitterUs = try (command.durationOption("--jitter") ?? 0) / 1_000
+            slow.lossPpm = UInt64(try command.quantityOption("--loss", kind: .ratio, parse: Quantity.parsePartsPerMillion) ?? 0)
+            slow.bandwidth = try command.quantityOption("--bandwidth", kind: .bandwidth, parse: Quantity.parseBandwidth) ?? 0
             return .slow(slow)
         case .clock:
             var clock = FaultSpec.Clock { $0.target = first }
-            clock.leader = try self.leader(command)
+            clock.leader = try self.parseLeaderTarget(command)
             clock.offsetNs =
-                try command.read("--offset", .signedDuration, Quantity.signedDuration) ?? 0
-            clock.driftPpm = Int64(try command.read("--drift", .drift, Quantity.drift) ?? 0)
+                try command.quantityOption("--offset", kind: .signedDuration, parse: Quantity.parseSignedDuration) ?? 0
+            clock.driftPpm = Int64(try command.quantityOption("--drift", kind: .drift, parse: Quantity.parseDrift) ?? 0)
             return .clock(clock)
         case .disk:
-            var disk = FaultSpec.Disk { ($0.target, $0.shape) = (first, command.value("--shape")) }
-            disk.leader = try self.leader(command)
-            disk.latencyUs = try (command.duration("--latency") ?? 0) / 1_000
+            var disk = FaultSpec.Disk { ($0.target, $0.shape) = (first, command.optionValue("--shape")) }
+            disk.leader = try self.parseLeaderTarget(command)
+            disk.latencyUs = try (command.durationOption("--latency") ?? 0) / 1_000
             return .disk(disk)
         case .pauseReplication:
             var pause = FaultSpec.PauseReplication { ($0.a, $0.b) = (first, second) }
-            (pause.oneWay, pause.tables, pause.key) = (oneWay, tables, try command.singleValue("--key"))
+            (pause.oneWay, pause.tables, pause.key) = (oneWay, tables, try command.singleOptionValue("--key"))
             return .pauseReplication(pause)
         case .pauseIndex:
             return .pauseIndex(.init { ($0.table, $0.index, $0.region) = (first, second, region) })
         case .pauseStream: return .pauseStream(.init { ($0.table, $0.region) = (first, region) })
         case .denyReplication:
             return .denyReplication(.init { ($0.region, $0.tables) = (first, tables) })
-        case .endpoint: return .endpoint(try self.outage(command))
-        case .regionDown: return .regionDown(try self.outage(command))
-        case .request: return .request(try self.effect(command))
+        case .endpoint: return .endpoint(try self.parseOutage(command))
+        case .regionDown: return .regionDown(try self.parseOutage(command))
+        case .request: return .request(try self.parseRequestFault(command))
         case .emptyDNS: return .emptyDNS(.init { $0.region = first })
         }
     }
 
-    private static func leader(_ command: ParsedCommand) throws(ClusterError) -> FaultSpec.Leader? {
-        guard let table = command.value("--table") else {
-            guard let option = ["--key", "--region"].first(where: command.has) else { return nil }
+    private static func parseLeaderTarget(_ command: ParsedCommand) throws(ClusterError) -> FaultSpec.Leader? {
+        guard let table = command.optionValue("--table") else {
+            guard let option = ["--key", "--region"].first(where: command.hasOption) else { return nil }
             throw ClusterError(
                 "\(option) requires the target leader and --table",
                 hint: "For example: atoll fault kill leader --table shop --key pk=tea"
@@ -130,61 +130,61 @@ public enum FaultCommand {
         }
         return FaultSpec.Leader {
             ($0.table, $0.key, $0.region) = (
-                table, command.value("--key"), command.value("--region")
+                table, command.optionValue("--key"), command.optionValue("--region")
             )
         }
     }
 
-    private static func effect(_ command: ParsedCommand) throws(ClusterError) -> FaultSpec.Request {
-        guard let effect = command.value("--effect") else {
+    private static func parseRequestFault(_ command: ParsedCommand) throws(ClusterError) -> FaultSpec.Request {
+        guard let effect = command.optionValue("--effect") else {
             throw ClusterError(
                 "the fault requires --effect",
                 hint: "For example: atoll fault request --effect lost-response --nth 1"
             )
         }
         var options = FaultSpec.Request {
-            ($0.effect, $0.error) = (effect, command.value("--error"))
+            ($0.effect, $0.error) = (effect, command.optionValue("--error"))
         }
-        options.selector = try self.selector(command)
-        options.selector.region = try command.singleValue("--region")
-        options.selector.table = try command.singleValue("--table")
-        options.latencyUs = try command.duration("--latency").map { $0 / 1_000 }
+        options.selector = try self.parseRequestSelector(command)
+        options.selector.region = try command.singleOptionValue("--region")
+        options.selector.table = try command.singleOptionValue("--table")
+        options.latencyUs = try command.durationOption("--latency").map { $0 / 1_000 }
         return options
     }
 
-    private static func selector(_ command: ParsedCommand) throws(ClusterError) -> RequestSelector {
-        var selector = RequestSelector { $0.table = command.value("--table") }
-        let lists = command.values("--operation") + command.values("--operations")
+    private static func parseRequestSelector(_ command: ParsedCommand) throws(ClusterError) -> RequestSelector {
+        var selector = RequestSelector { $0.table = command.optionValue("--table") }
+        let lists = command.optionValues("--operation") + command.optionValues("--operations")
         if !lists.isEmpty {
             selector.operations = lists.flatMap { $0.split(separator: ",") }.map(String.init)
         }
         (selector.index, selector.key) = (
-            try command.singleValue("--index"), try command.singleValue("--key")
+            try command.singleOptionValue("--index"), try command.singleOptionValue("--key")
         )
         (selector.nth, selector.times) = (
-            try command.number("--nth"), try command.number("--times")
+            try command.integerOption("--nth"), try command.integerOption("--times")
         )
-        selector.sharePpm = try command.read("--share", .ratio, Quantity.partsPerMillion).map(
+        selector.sharePpm = try command.quantityOption("--share", kind: .ratio, parse: Quantity.parsePartsPerMillion).map(
             UInt64.init
         )
-        selector.seed = try command.number("--seed")
+        selector.seed = try command.integerOption("--seed")
         return selector
     }
 
-    private static func outage(_ command: ParsedCommand) throws(ClusterError) -> FaultSpec.Endpoint
+    private static func parseOutage(_ command: ParsedCommand) throws(ClusterError) -> FaultSpec.Endpoint
     {
-        if command.has("--shape"),
-            let option = ["--refuse", "--blackhole"].first(where: command.has)
+        if command.hasOption("--shape"),
+            let option = ["--refuse", "--blackhole"].first(where: command.hasOption)
         {
             throw ClusterError("\(option) conflicts with --shape", hint: "Use only --shape.")
         }
         var outage = FaultSpec.Endpoint()
-        (outage.region, outage.shape) = (command.positionals[0], command.value("--shape"))
-        (outage.refuse, outage.blackhole) = (command.has("--refuse"), command.has("--blackhole"))
-        outage.error = command.value("--error").map(JSONValue.string)
-        outage.latencyUs = try (command.duration("--latency") ?? 0) / 1_000
+        (outage.region, outage.shape) = (command.positionals[0], command.optionValue("--shape"))
+        (outage.refuse, outage.blackhole) = (command.hasOption("--refuse"), command.hasOption("--blackhole"))
+        outage.error = command.optionValue("--error").map(JSONValue.string)
+        outage.latencyUs = try (command.durationOption("--latency") ?? 0) / 1_000
         (outage.inFlight, outage.selector) = (
-            command.value("--in-flight"), try self.selector(command)
+            command.optionValue("--in-flight"), try self.parseRequestSelector(command)
         )
         return outage
     }
@@ -192,18 +192,18 @@ public enum FaultCommand {
 
 extension ParsedCommand {
     /// The value of an option that a user might expect to be repeatable, but is not.
-    fileprivate func singleValue(_ option: String) throws(ClusterError) -> String? {
-        guard self.values(option).count <= 1 else {
+    fileprivate func singleOptionValue(_ option: String) throws(ClusterError) -> String? {
+        guard self.optionValues(option).count <= 1 else {
             throw ClusterError(
                 "\(option) can be given only once",
                 hint: "Inject one fault for each."
             )
         }
-        return self.value(option)
+        return self.optionValue(option)
     }
 
-    func number(_ option: String) throws(ClusterError) -> UInt64? {
-        guard let text = self.value(option) else { return nil }
+    func integerOption(_ option: String) throws(ClusterError) -> UInt64? {
+        guard let text = self.optionValue(option) else { return nil }
         guard let number = UInt64(text) else {
             throw ClusterError(
                 "\(option) \(text) is not a whole number",
@@ -213,17 +213,17 @@ extension ParsedCommand {
         return number
     }
 
-    func duration(_ option: String) throws(ClusterError) -> UInt64? {
-        guard let text = self.value(option) else { return nil }
-        return try OptionValue.duration(option, text)
+    func durationOption(_ option: String) throws(ClusterError) -> UInt64? {
+        guard let text = self.optionValue(option) else { return nil }
+        return try OptionValueParser.parseDuration(option: option, text: text)
     }
 
-    fileprivate func read<Value>(
+    fileprivate func quantityOption<Value>(
         _ option: String,
-        _ kind: Quantity.Form,
-        _ parse: (String) throws(QuantityError) -> Value
+        kind: Quantity.Kind,
+        parse: (String) throws(QuantityError) -> Value
     ) throws(ClusterError) -> Value? {
-        guard let text = self.value(option) else { return nil }
-        return try OptionValue.read(option, text, kind, parse)
+        guard let text = self.optionValue(option) else { return nil }
+        return try OptionValueParser.parseQuantity(option: option, text: text, form: kind, using: parse)
     }
 }

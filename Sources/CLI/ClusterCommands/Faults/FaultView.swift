@@ -13,33 +13,33 @@ public struct FaultView {
         self.clusterOption = clusterOption
     }
 
-    public func injected(_ fault: FaultStatus) -> String {
+    public func renderInjectedFault(_ fault: FaultStatus) -> String {
         let id = fault.id
         var text = "\(self.style.bold(id)) \(fault.title)\n"
-        text += self.table(of: fault.measurements)
+        text += self.renderMeasurements(fault.measurements)
         if let delay = fault.startDelayMs, delay >= Self.notableDelayMilliseconds {
-            text += "  took full effect after \(Self.duration(fault.startDelayMs))\n"
+            text += "  took full effect after \(Self.formatMilliseconds(fault.startDelayMs))\n"
         }
         if fault.everyMs != nil {
-            let count = fault.count.map { ", " + DisplayFormat.count($0, "time") + " in all" }
-            text += "  repeats every \(Self.duration(fault.everyMs))\(count ?? "")\n"
+            let count = fault.count.map { ", " + DisplayFormat.pluralize($0, "time") + " in all" }
+            text += "  repeats every \(Self.formatMilliseconds(fault.everyMs))\(count ?? "")\n"
         } else if fault.kind == FaultSpec.Kind.restart.rawValue {
             return text
         }
         if fault.ended == true {
-            return text + "  ended; it was active for \(Self.duration(fault.activeMs))\n"
-                + self.hits(of: fault)
+            return text + "  ended; it was active for \(Self.formatMilliseconds(fault.activeMs))\n"
+                + self.renderAffectedRequests(of: fault)
         }
         guard fault.remainingMs != nil else {
             return text + self.style.dim("  heal it: atoll heal \(id)\(self.clusterOption)\n")
         }
-        return text + "  heals automatically in \(Self.duration(fault.remainingMs))\n"
+        return text + "  heals automatically in \(Self.formatMilliseconds(fault.remainingMs))\n"
     }
 
     /// A process that needs longer than this to confirm a fault is stalled, not just busy.
     private static let notableDelayMilliseconds: UInt64 = 1_000
 
-    public func healed(_ report: HealReport, isAll: Bool) -> String {
+    public func renderHealReport(_ report: HealReport, isAll: Bool) -> String {
         var text = ""
         let healed = report.healed
         for fault in healed {
@@ -50,9 +50,9 @@ public struct FaultView {
                 text += "\(id): \(problem)\(isRetried ? "; Atoll keeps trying" : "")\n"
             } else {
                 let end = fault.endedBefore
-                text += Self.text(end) + "\(self.style.bold(id)) \(fault.title)\n"
+                text += Self.formatEndReason(end) + "\(self.style.bold(id)) \(fault.title)\n"
             }
-            text += self.table(of: fault.measurements) + self.hits(of: fault)
+            text += self.renderMeasurements(fault.measurements) + self.renderAffectedRequests(of: fault)
         }
         if isAll {
             if healed.isEmpty { text += "no faults to heal\n" }
@@ -70,7 +70,7 @@ public struct FaultView {
     }
 
     /// Describes how a fault ended; nil means that this command healed it.
-    private static func text(_ end: FaultStatus.End?) -> String {
+    private static func formatEndReason(_ end: FaultStatus.End?) -> String {
         switch end {
         case nil: "healed "
         case .byItself: "already expired: "
@@ -81,17 +81,17 @@ public struct FaultView {
         }
     }
 
-    public func list(_ faults: [FaultStatus]) -> String {
+    public func renderFaultList(_ faults: [FaultStatus]) -> String {
         guard !faults.isEmpty else { return "No active faults.\n" }
         var table = ReportTable(headings: ["id", "fault", "age", "heals in", "effect"])
         for fault in faults {
             table.addRow([
                 .plain(fault.id), .plain(fault.title),
-                .number(Self.duration(fault.ageMs)),
-                .number(Self.remaining(fault)), Self.effect(fault),
+                .number(Self.formatMilliseconds(fault.ageMs)),
+                .number(Self.formatTimeRemaining(fault)), Self.effectCell(for: fault),
             ])
         }
-        return table.rendered(self.style) + faults.map(self.hits).joined()
+        return table.rendered(self.style) + faults.map(self.renderAffectedRequests).joined()
             + self.style.dim(
                 "heal one: atoll heal ID\(self.clusterOption); all: atoll heal --all\(self.clusterOption)\n"
             )
@@ -101,10 +101,10 @@ public struct FaultView {
     private static let hitsShown = 10
 
     /// Lists the latest requests that a fault has hit, and explains those that it skipped.
-    private func hits(of fault: FaultStatus) -> String {
+    private func renderAffectedRequests(of fault: FaultStatus) -> String {
         guard let requests = fault.requests else { return "" }
         let shown = requests.hits.suffix(Self.hitsShown)
-        var text = "\(fault.id) \(Self.summary(of: requests))"
+        var text = "\(fault.id) \(Self.formatHitCount(of: requests))"
         if requests.hitCount ?? 0 > shown.count { text += "; the latest \(shown.count)" }
         var table = ReportTable(
             indent: 2,
@@ -117,27 +117,27 @@ public struct FaultView {
         }
         text += shown.isEmpty ? "\n" : ":\n" + table.rendered(self.style)
         guard let reason = requests.skipReason else { return text }
-        let count = requests.skipped.map { DisplayFormat.count(Int(clamping: $0), "request") }
+        let count = requests.skipped.map { DisplayFormat.pluralize(Int(clamping: $0), "request") }
         return text + "  skipped \(count ?? "requests"): \(Escape.terminal(reason, max: 200))\n"
     }
 
-    private static func summary(of requests: RequestHits) -> String {
+    private static func formatHitCount(of requests: RequestHits) -> String {
         guard let hits = requests.hitCount, let matched = requests.matched else {
             return "hit an unknown number of requests (\(requests.unknown ?? "no counters"))"
         }
-        let total = DisplayFormat.count(Int(clamping: matched), "matching request")
-        return "hit \(DisplayFormat.grouped(hits)) of \(total)"
+        let total = DisplayFormat.pluralize(Int(clamping: matched), "matching request")
+        return "hit \(DisplayFormat.groupThousands(hits)) of \(total)"
     }
 
     /// Summarizes the first measurement, or explains why there is none.
-    private static func effect(_ fault: FaultStatus) -> TableCell {
+    private static func effectCell(for fault: FaultStatus) -> TableCell {
         if let problem = fault.problem { return .bad("not healed: " + problem) }
         if fault.measuring { return .warning("being measured") }
         if fault.everyMs != nil {
             let total = fault.count.map { " of \($0)" } ?? ""
             let state = fault.active == true ? "is active" : "has ended"
             return .plain(
-                "every \(self.duration(fault.everyMs)): occurrence "
+                "every \(self.formatMilliseconds(fault.everyMs)): occurrence "
                     + "\(fault.occurrence ?? 1)\(total) \(state)"
             )
         }
@@ -148,20 +148,20 @@ public struct FaultView {
     }
 
     /// A table of what was measured before and after.
-    func table(of measurements: [Measurement]) -> String {
+    func renderMeasurements(_ measurements: [Measurement]) -> String {
         guard !measurements.isEmpty else { return "" }
         var table = ReportTable(indent: 2, headings: ["measured", "before", "after", ""])
         for measurement in measurements {
             table.addRow([
                 .plain(measurement.what),
                 .plain(measurement.before),
-                .plain(measurement.after), Self.verdict(measurement),
+                .plain(measurement.after), Self.verdictCell(for: measurement),
             ])
         }
         return table.rendered(self.style)
     }
 
-    private static func verdict(_ measurement: Measurement) -> TableCell {
+    private static func verdictCell(for measurement: Measurement) -> TableCell {
         let expected = measurement.expected
         guard measurement.ok else { return .bad("✗ expected: \(expected)") }
         if let reason = measurement.unproved {
@@ -171,12 +171,12 @@ public struct FaultView {
         return expected.isEmpty ? .plain("") : .good("✓")
     }
 
-    private static func remaining(_ fault: FaultStatus) -> String {
+    private static func formatTimeRemaining(_ fault: FaultStatus) -> String {
         if fault.healing { return "now" }
-        return fault.remainingMs == nil ? "–" : self.duration(fault.remainingMs)
+        return fault.remainingMs == nil ? "–" : self.formatMilliseconds(fault.remainingMs)
     }
 
-    private static func duration(_ milliseconds: UInt64?) -> String {
+    private static func formatMilliseconds(_ milliseconds: UInt64?) -> String {
         DisplayFormat.duration((milliseconds ?? 0) * 1_000_000)
     }
 }

@@ -5,8 +5,8 @@ import JSON
 /// `atoll heal`: heals one fault or all, and waits for wiped nodes to be rebuilt.
 enum HealCommand {
     static func run(_ command: ParsedCommand, _ console: Console) throws(ClusterError) -> Int32 {
-        let id = command.positional(0)
-        guard (id == nil) == command.has("--all") else {
+        let id = command.positional(at: 0)
+        guard (id == nil) == command.hasOption("--all") else {
             throw ClusterError(
                 "heal needs either a fault ID or --all",
                 hint: "atoll faults lists the IDs."
@@ -14,24 +14,24 @@ enum HealCommand {
         }
         let client = try ControlClient(for: command)
         let view = FaultView(console.style, clusterOption: command.clusterOption)
-        let printsText = !command.has("--json")
+        let printsText = !command.hasOption("--json")
         let request = HealRequest { $0.id = id }
-        switch try client.attempt(SupervisorAPI.heal, request, timeoutMilliseconds: 180_000) {
+        switch try client.callReturningResult(SupervisorAPI.heal, request, timeoutMilliseconds: 180_000) {
         case .failure(let error):
             guard let report = try? error.details.decoded(as: HealReport.self) else {
                 throw ClusterError(error.message, hint: error.hint ?? "")
             }
-            if printsText { console.print(view.healed(report, isAll: id == nil)) }
+            if printsText { console.print(view.renderHealReport(report, isAll: id == nil)) }
             if !printsText { console.print(error.details) }
             return ExitCode.failed
         case .success(var reply):
-            if printsText { console.print(view.healed(reply.value, isAll: id == nil)) }
+            if printsText { console.print(view.renderHealReport(reply.value, isAll: id == nil)) }
             var isRebuilt = true
             // After --all, the supervisor has already waited for the rebuild.
             if id != nil, let fault = reply.value.healed.first, fault.wipes {
                 let rebuild = RefillView(client: client, console: console, isShown: printsText)
                 var healed = JSONValue(encoding: fault)
-                (isRebuilt, healed["refill"]) = try rebuild.follow(fault)
+                (isRebuilt, healed["refill"]) = try rebuild.waitForRebuild(after: fault)
                 reply.json["healed"] = [healed]
             }
             if !printsText { console.print(reply.json) }

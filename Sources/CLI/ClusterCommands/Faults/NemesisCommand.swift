@@ -15,8 +15,8 @@ struct NemesisCommand {
     private let console: Console
 
     static func run(_ command: ParsedCommand, _ console: Console) throws(ClusterError) -> Int32 {
-        let seed = try command.number("--seed") ?? .random(in: 1..<1_000_000)
-        let length = try command.duration("--for") ?? .seconds(60)
+        let seed = try command.integerOption("--seed") ?? .random(in: 1..<1_000_000)
+        let length = try command.durationOption("--for") ?? .seconds(60)
         guard NemesisSchedule.lengths.contains(length) else {
             throw ClusterError("--for must be from 1s to 24h", hint: "For example: --for 5m")
         }
@@ -26,18 +26,18 @@ struct NemesisCommand {
             throw ClusterError("the cluster is still starting", hint: "See atoll status.")
         }
         let schedule = NemesisSchedule(seed: seed, length: length, nodes: nodes)
-        console.print(schedule.experiment(topology: self.topology(of: client.cluster)))
-        guard !command.has("--dry-run") else { return ExitCode.success }
+        console.print(schedule.renderExperimentFile(topology: self.topologyNameOrPath(of: client.cluster)))
+        guard !command.hasOption("--dry-run") else { return ExitCode.success }
         let nemesis = NemesisCommand(schedule: schedule, client: client, console: console)
-        return try Interrupt.withHandler(also: [SIGTERM, SIGHUP]) { () throws(ClusterError) in
-            let isComplete = try nemesis.injectAll()
-            return try nemesis.healAll(clusterOption: command.clusterOption) && isComplete
+        return try InterruptSignal.withHandler(also: [SIGTERM, SIGHUP]) { () throws(ClusterError) in
+            let isComplete = try nemesis.injectScheduledFaults()
+            return try nemesis.healAllFaults(clusterOption: command.clusterOption) && isComplete
                 ? ExitCode.success : ExitCode.failed
         }
     }
 
     /// The topology that the user named, or the cluster's own copy if its nodes have changed.
-    private static func topology(of cluster: ClusterState) -> String {
+    private static func topologyNameOrPath(of cluster: ClusterState) -> String {
         let named = try? Topology.load(nameOrPath: cluster.topology)
         guard named?.nodes.map(\.name) == cluster.nodes.map(\.name) else {
             return ClusterDirectory(path: cluster.directory).topologyFile
@@ -50,20 +50,20 @@ struct NemesisCommand {
     }
 
     /// Injects each fault on time until an interrupt; returns false if one was rejected.
-    private func injectAll() throws(ClusterError) -> Bool {
+    private func injectScheduledFaults() throws(ClusterError) -> Bool {
         let start = ContinuousClock.now
         func wait(untilMs time: UInt64) -> Bool {
-            while !Interrupt.wasReceived, start.duration(to: .now) < .milliseconds(time) {
+            while !InterruptSignal.wasReceived, start.duration(to: .now) < .milliseconds(time) {
                 usleep(10_000)
             }
-            return !Interrupt.wasReceived
+            return !InterruptSignal.wasReceived
         }
         var isComplete = true
         for step in self.schedule.steps {
             guard wait(untilMs: step.atMs) else { break }
-            self.report("\(DisplayFormat.duration(step.atMs * 1_000_000))  \(step.line)\n")
-            if let problem = try self.inject(step.line) {
-                self.console.error("skipped: \(problem)")
+            self.printProgress("\(DisplayFormat.duration(step.atMs * 1_000_000))  \(step.line)\n")
+            if let problem = try self.injectFault(step.line) {
+                self.console.printError("skipped: \(problem)")
                 isComplete = false
             }
         }
@@ -72,36 +72,36 @@ struct NemesisCommand {
     }
 
     /// Returns why the supervisor rejected the fault, or nil if it did not.
-    private func inject(_ line: String) throws(ClusterError) -> String? {
+    private func injectFault(_ line: String) throws(ClusterError) -> String? {
         var request = try CommandCatalog.parseFault(line.split(separator: " ").map(String.init))
         request.timing.isUnscaled = true
         do throws(ClusterError) {
             let route = SupervisorAPI.injectFault
-            guard case .failure(let error) = try self.client.attempt(route, request) else {
+            guard case .failure(let error) = try self.client.callReturningResult(route, request) else {
                 return nil
             }
             return error.message
         } catch {
             // A signal can interrupt the wait for the response.
-            if Interrupt.wasReceived { return nil }
+            if InterruptSignal.wasReceived { return nil }
             throw error
         }
     }
 
-    private func healAll(clusterOption: String) throws(ClusterError) -> Bool {
+    private func healAllFaults(clusterOption: String) throws(ClusterError) -> Bool {
         let view = FaultView(self.console.errorStyle, clusterOption: clusterOption)
-        switch try self.client.attempt(SupervisorAPI.heal, timeoutMilliseconds: 180_000) {
+        switch try self.client.callReturningResult(SupervisorAPI.heal, timeoutMilliseconds: 180_000) {
         case .success(let reply):
-            self.report(view.healed(reply.value, isAll: true))
+            self.printProgress(view.renderHealReport(reply.value, isAll: true))
             return true
         case .failure(let error):
             guard let report = try? error.details.decoded(as: HealReport.self) else {
                 throw ClusterError(error.message, hint: error.hint ?? "")
             }
-            self.report(view.healed(report, isAll: true))
+            self.printProgress(view.renderHealReport(report, isAll: true))
             return false
         }
     }
 
-    private func report(_ text: String) { self.console.printToStandardError(text) }
+    private func printProgress(_ text: String) { self.console.printToStandardError(text) }
 }

@@ -30,39 +30,39 @@ public struct NemesisSchedule: Equatable, Sendable {
         let slot = self.lengthMs / count
         var random = SplitMix64(seed: seed)
         for number in 0..<count {
-            let start = number * slot + slot / 10 + random.below(slot / 10)
-            let duration = 3 * slot / 10 + random.below(3 * slot / 10)
-            let fault = self.fault(among: nodes.map(\.name), &random)
+            let start = number * slot + slot / 10 + random.next(below: slot / 10)
+            let duration = 3 * slot / 10 + random.next(below: 3 * slot / 10)
+            let fault = self.pickRandomFault(among: nodes.map(\.name), using: &random)
             self.steps.append(Step(atMs: start, line: "\(fault) --for \(duration)ms"))
         }
     }
 
-    private func fault(among nodes: [String], _ random: inout SplitMix64) -> String {
-        func pick(_ words: [String]) -> String { words[Int(random.below(UInt64(words.count)))] }
-        let (node, region) = (pick(nodes), pick(self.regions))
-        let latency = pick(["50ms", "100ms", "200ms"])
-        let effect = pick(["lost-response", "throttle", "error", "stale-read"])
+    private func pickRandomFault(among nodes: [String], using random: inout SplitMix64) -> String {
+        func pickRandom(_ words: [String]) -> String { words[Int(random.next(below: UInt64(words.count)))] }
+        let (node, region) = (pickRandom(nodes), pickRandom(self.regions))
+        let latency = pickRandom(["50ms", "100ms", "200ms"])
+        let effect = pickRandom(["lost-response", "throttle", "error", "stale-read"])
         var faults = [
             "kill \(node)", "freeze \(node)",
-            "disk \(node) \(pick(["--latency \(latency)", "--shape failing", "--shape full"]))",
-            "clock \(node) --offset \(pick(["+", "-"]))\(latency)",
-            "endpoint \(region) --shape \(pick(["refuse", "silent", "errors", "slow"]))",
+            "disk \(node) \(pickRandom(["--latency \(latency)", "--shape failing", "--shape full"]))",
+            "clock \(node) --offset \(pickRandom(["+", "-"]))\(latency)",
+            "endpoint \(region) --shape \(pickRandom(["refuse", "silent", "errors", "slow"]))",
         ]
-        let seed = random.below(1_000_000)
+        let seed = random.next(below: 1_000_000)
         faults.append("request --effect \(effect) --region \(region) --share 20% --seed \(seed)")
         if nodes.count > 1 { faults.append("partition \(node) rest") }
-        guard self.regions.count > 1 else { return pick(faults) }
-        let other = pick(self.regions.filter { $0 != region })
+        guard self.regions.count > 1 else { return pickRandom(faults) }
+        let other = pickRandom(self.regions.filter { $0 != region })
         faults += [
-            "partition \(region) \(pick([other, "rest"]))", "pause-replication \(region)",
+            "partition \(region) \(pickRandom([other, "rest"]))", "pause-replication \(region)",
             "slow \(region) \(other) --latency \(latency)",
-            "region-down \(region) --shape \(pick(["dead", "cut", "silent"]))",
+            "region-down \(region) --shape \(pickRandom(["dead", "cut", "silent"]))",
         ]
-        return pick(faults)
+        return pickRandom(faults)
     }
 
     /// The schedule as a file for `atoll run`, with a light load in every region.
-    public func experiment(topology: String) -> String {
+    public func renderExperimentFile(topology: String) -> String {
         let quoted = topology.map { $0 == "'" ? "''" : String($0) }.joined()
         let lines =
             ["title: Random faults, seed \(self.seed)", "topology: '\(quoted)'", "load:"]

@@ -41,7 +41,7 @@ public struct RebuildProgressTracker {
         guard !sum.isComplete else { return .complete }
         let regions = self.nodes.map(\.region)
         let leaderless = status.leaderless.filter { regions.contains($0.region) }
-        let blockers = self.nodes.compactMap(Self.blocker) + leaderless.map(\.text)
+        let blockers = self.nodes.compactMap(Self.blockingReason) + leaderless.map(\.text)
         // Neither condition resolves by itself.
         let isHopeless =
             leaderless.contains(where: \.lost) || self.nodes.contains { !$0.heldBy.isEmpty }
@@ -62,7 +62,7 @@ public struct RebuildProgressTracker {
     }
 
     /// Returns why a node cannot be rebuilt, if it is down or unresponsive.
-    private static func blocker(_ node: CopyStatus.Node) -> String? {
+    private static func blockingReason(_ node: CopyStatus.Node) -> String? {
         let (name, holders) = (node.name, node.heldBy)
         if let first = holders.first {
             return "\(name) is not running because of \(holders.joined(separator: ", ")); heal "

@@ -25,16 +25,16 @@ struct RefillView {
     /// - Parameter fault: the fault that wiped the nodes.
     /// - Returns: whether the rebuild completed, and its outcome as JSON.
     /// - Throws: if the supervisor does not respond.
-    func follow(_ fault: FaultStatus) throws(ClusterError) -> (isWhole: Bool, json: JSONValue?) {
+    func waitForRebuild(after fault: FaultStatus) throws(ClusterError) -> (isWhole: Bool, json: JSONValue?) {
         let names = fault.measurements.map(\.what)
-        let end = try MainLoop.run { loop throws(ClusterError) in try await self.follow(names, loop)
+        let end = try MainLoop.run { loop throws(ClusterError) in try await self.pollUntilRebuilt(names, on: loop)
         }
         return (end.whole, JSONValue(encoding: end))
     }
 
-    @MainLoop private func follow(
+    @MainLoop private func pollUntilRebuilt(
         _ names: [String],
-        _ loop: EventLoop
+        on loop: EventLoop
     ) async throws(ClusterError) -> Outcome {
         let start = loop.now
         var progress = RebuildProgressTracker(of: names, now: start)
@@ -44,25 +44,25 @@ struct RefillView {
             let elapsed = now - start
             switch progress.update(status, now: now) {
             case .complete:
-                self.show(
+                self.printProgress(
                     "rebuilt \(progress.total), in \(DisplayFormat.duration(elapsed)) "
                         + self.console.style.green("✓")
                 )
                 return Outcome(whole: true, elapsedMs: elapsed / 1_000_000, nodes: progress.nodes)
             case .stuck(let blockers):
-                self.show(
+                self.printProgress(
                     self.console.style.red("rebuild incomplete: ") + progress.text
                         + blockers.map { "\n  " + $0 }.joined()
                 )
                 return Outcome(whole: false, elapsedMs: elapsed / 1_000_000, nodes: progress.nodes)
-            case .inFlight: self.show("rebuilding: " + progress.text, isLast: false)
+            case .inFlight: self.printProgress("rebuilding: " + progress.text, isLast: false)
             }
             await loop.sleep(milliseconds: Self.intervalMilliseconds)
         }
     }
 
     /// Overwrites one progress line on a terminal; otherwise prints only the final line.
-    private func show(_ text: String, isLast: Bool = true) {
+    private func printProgress(_ text: String, isLast: Bool = true) {
         let isTerminal = isatty(STDOUT_FILENO) == 1
         guard self.isShown, isTerminal || isLast else { return }
         self.console.eraseLine()

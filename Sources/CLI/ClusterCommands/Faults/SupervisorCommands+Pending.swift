@@ -5,13 +5,13 @@ import UserText
 
 /// `atoll pending` and `atoll deliver`.
 extension SupervisorCommands {
-    func pending() throws(ClusterError) -> Int32 {
+    func showPendingChanges() throws(ClusterError) -> Int32 {
         let command = self.command
-        var request = PendingRequest { $0.table = command.value("--table") }
-        (request.source, request.destination) = (command.value("--from"), command.value("--to"))
-        request.limit = try command.number("--limit").map { Int(clamping: $0) }
-        return try self.show(SupervisorAPI.pending, request) { pending, style in
-            var text = Self.table(of: pending.changes, style)
+        var request = PendingRequest { $0.table = command.optionValue("--table") }
+        (request.source, request.destination) = (command.optionValue("--from"), command.optionValue("--to"))
+        request.limit = try command.integerOption("--limit").map { Int(clamping: $0) }
+        return try self.callAndPrint(SupervisorAPI.pending, request) { pending, style in
+            var text = Self.renderPendingChanges(pending.changes, style: style)
             if pending.changes.isEmpty, pending.unknown.isEmpty { text = "No pending changes.\n" }
             if pending.more { text += "More changes are pending; raise --limit to list them.\n" }
             for reason in pending.unknown {
@@ -23,22 +23,22 @@ extension SupervisorCommands {
         }
     }
 
-    func deliver() throws(ClusterError) -> Int32 {
+    func deliverPendingChanges() throws(ClusterError) -> Int32 {
         let command = self.command
         let request = DeliverRequest {
-            ($0.ids, $0.table) = (command.positionals, command.value("--table"))
-            ($0.next, $0.all) = (command.has("--next"), command.has("--all"))
-            ($0.source, $0.destination) = (command.value("--from"), command.value("--to"))
+            ($0.ids, $0.table) = (command.positionals, command.optionValue("--table"))
+            ($0.next, $0.all) = (command.hasOption("--next"), command.hasOption("--all"))
+            ($0.source, $0.destination) = (command.optionValue("--from"), command.optionValue("--to"))
         }
-        let reply = try self.call(SupervisorAPI.deliver, request, timeoutMilliseconds: 180_000)
+        let reply = try self.callSupervisor(SupervisorAPI.deliver, request, timeoutMilliseconds: 180_000)
         let text =
-            Self.table(of: reply.value.delivered, self.console.style)
-            + "delivered \(DisplayFormat.count(reply.value.count, "change"))\n"
+            Self.renderPendingChanges(reply.value.delivered, style: self.console.style)
+            + "delivered \(DisplayFormat.pluralize(reply.value.count, "change"))\n"
         self.console.print(reply.json, for: command, or: text)
         return ExitCode.success
     }
 
-    private static func table(of changes: [PendingChange], _ style: TextStyle) -> String {
+    private static func renderPendingChanges(_ changes: [PendingChange], style: TextStyle) -> String {
         guard !changes.isEmpty else { return "" }
         var table = ReportTable(
             headings: ["id", "source", "destination", "table", "key", "values"],
@@ -49,16 +49,16 @@ extension SupervisorCommands {
             let names = [change.id, change.source, change.destination, change.table]
             table.addRow(
                 names.map { .plain($0) }
-                    + [.plain(KeyText.key(change.key)), self.values(of: change)]
+                    + [.plain(AttributeFormatter.formatKey(change.key)), self.attributeValuesCell(for: change)]
             )
         }
         return table.rendered(style)
     }
 
-    private static func values(of change: PendingChange) -> TableCell {
+    private static func attributeValuesCell(for change: PendingChange) -> TableCell {
         guard let members = change.item.members else { return .dim("(deleted)") }
         let values = members.filter { change.key[$0.name] == nil }.map {
-            "\(Escape.terminal($0.name, max: 24))=\(KeyText.value($0.value))"
+            "\(Escape.terminal($0.name, max: 24))=\(AttributeFormatter.formatValue($0.value))"
         }
         return .plain(Escape.terminal(values.joined(separator: " ")))
     }

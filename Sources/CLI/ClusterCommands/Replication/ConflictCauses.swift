@@ -13,12 +13,12 @@ struct ConflictCauses {
     /// A recording of this size takes a few seconds to read.
     private static let recordingBytesMax = 256 << 20
 
-    let causes: [LossCause]
+    let causes: [WriteLossCause]
     /// Explains what the causes leave out.
     private(set) var notes: [String] = []
 
     init(_ report: SupervisorAPI.Conflicts) {
-        var losses = report.conflicts.map(Self.loss)
+        var losses = report.conflicts.map(Self.classifyLostWrite)
         if report.total > losses.count {
             self.notes.append(
                 "grouped from the latest \(losses.count) conflicts; --limit includes more"
@@ -26,13 +26,13 @@ struct ConflictCauses {
         }
         if let path = report.recording, !losses.isEmpty {
             do throws(ClusterError) {
-                let (log, names) = try Self.read(Recording(clients: path))
-                let (recorded, unmatched) = log.explain(losses, names)
+                let (log, names) = try Self.readRecording(HistoryRecordingFiles(clients: path))
+                let (recorded, unmatched) = log.explainConflicts(losses, names: names)
                 losses = recorded + unmatched
                 if !unmatched.isEmpty {
                     self.notes.append(
                         "the recording has no acknowledged request for "
-                            + DisplayFormat.count(unmatched.count, "conflict")
+                            + DisplayFormat.pluralize(unmatched.count, "conflict")
                     )
                 }
             } catch {
@@ -41,20 +41,20 @@ struct ConflictCauses {
         } else if !losses.isEmpty {
             self.notes.append("to see expressions and exact counts: atoll up --record FOLDER")
         }
-        self.causes = LossCause.all(of: losses)
+        self.causes = WriteLossCause.groupLosses(losses)
     }
 
     /// Classifies a conflict by its two items alone.
-    private static func loss(_ conflict: SupervisorAPI.Conflict) -> Loss {
-        let kind: LossReason.Kind =
+    private static func classifyLostWrite(_ conflict: SupervisorAPI.Conflict) -> ExplainedWriteLoss {
+        let kind: WriteLossReason.Kind =
             switch (conflict.loser.kind, conflict.winner.kind) {
             case ("delete", "delete"): .bothDeleted
             case ("delete", _): .delete
             case (_, "delete"): .writeToDelete
             default: conflict.hasEqualItems ? .equalItems : .write
             }
-        let key = (conflict.key.members ?? []).map { self.text(ofKey: $0.value) }
-        var loss = Loss(table: conflict.table, key: key.joined(separator: "|"), kind)
+        let key = (conflict.key.members ?? []).map { self.formatKeyAttribute($0.value) }
+        var loss = ExplainedWriteLoss(table: conflict.table, key: key.joined(separator: "|"), kind)
         if conflict.hasBothItems { loss.attributes = conflict.differences.map(\.attribute) }
         let timestamp = HistoryTimestamp(UInt64(conflict.loser.time) ?? 0, conflict.loser.rank)
         loss.conflict = (conflict.id, timestamp)
@@ -62,14 +62,14 @@ struct ConflictCauses {
     }
 
     /// A key attribute in a history's notation.
-    private static func text(ofKey value: JSONValue) -> String {
-        if let binary = value["B"]?.string { return KeyText.hexadecimal(base64: binary) }
+    private static func formatKeyAttribute(_ value: JSONValue) -> String {
+        if let binary = value["B"]?.string { return AttributeFormatter.hexadecimal(base64: binary) }
         return ((value["S"] ?? value["N"])?.string ?? "").unicodeScalars
             .map { $0 == "|" ? "%7C" : $0 == "%" ? "%25" : String($0) }.joined()
     }
 
     /// Reads the files of a growing recording up to one time, so that they agree with each other.
-    private static func read(_ recording: Recording) throws(ClusterError) -> (RunLog, HistoryNames)
+    private static func readRecording(_ recording: HistoryRecordingFiles) throws(ClusterError) -> (ExperimentRunLog, HistoryStringTable)
     {
         let (parts, now) = (recording.parts, readClock(CLOCK_MONOTONIC))
         guard parts.map(Files.size).reduce(0, +) <= self.recordingBytesMax else {
@@ -78,7 +78,7 @@ struct ConflictCauses {
                 hint: ""
             )
         }
-        var log = RunLog(host: .gateway)
+        var log = ExperimentRunLog(host: .gateway)
         var former: HistoryReader?
         for part in parts {
             var reader = former.map(HistoryReader.init(continuing:)) ?? HistoryReader()
@@ -90,7 +90,7 @@ struct ConflictCauses {
                     try reader.feed(Array(bytes[start...].prefix(1 << 20))) {
                         (event, _) throws(HistoryError) in events.append(event)
                     }
-                    for event in events where cut.keeps(event) { try log.add(event, reader.names) }
+                    for event in events where cut.shouldKeep(event) { try log.addEvent(event, names: reader.names) }
                 }
             } catch {
                 throw ClusterError("cannot read \(part): \(error)", hint: "")

@@ -10,11 +10,11 @@ public struct ConflictView {
     let style: TextStyle
 
     /// Lists the first `limit` conflicts, then the causes, which stay visible above the prompt.
-    func list(
+    func renderList(
         _ report: SupervisorAPI.Conflicts,
         limit: Int,
         table name: String?,
-        _ causes: ConflictCauses
+        causes: ConflictCauses
     ) -> String {
         let conflicts = report.conflicts.prefix(limit)
         let name = name.map { Escape.terminal($0, max: 255) }
@@ -23,7 +23,7 @@ public struct ConflictView {
             let isSure = report.silent.isEmpty
             return "no write " + (name.map { "to \($0) " } ?? "")
                 + (isSure ? "has" : "is known to have")
-                + " lost to another region's write\n" + self.caveats(report)
+                + " lost to another region's write\n" + self.renderCaveats(report)
         }
         var table = ReportTable(
             headings: ["id", "when", "table", "key", "won", "lost", "margin", ""],
@@ -36,12 +36,12 @@ public struct ConflictView {
         for conflict in conflicts {
             table.addRow([
                 .plain(conflict.id),
-                .plain(TimeText.localTime(conflict.decidedAtNs)),
-                .plain(conflict.table), .plain(KeyText.key(conflict.key)),
-                .plain(Self.side(of: conflict, won: true)),
-                .plain(Self.side(of: conflict, won: false)), .number(Self.margin(conflict)),
+                .plain(LocalTimeFormat.localTime(conflict.decidedAtNs)),
+                .plain(conflict.table), .plain(AttributeFormatter.formatKey(conflict.key)),
+                .plain(Self.summarizeWrite(of: conflict, won: true)),
+                .plain(Self.summarizeWrite(of: conflict, won: false)), .number(Self.formatTimestampGap(conflict)),
                 .warning(
-                    Self.clockSkewNote(conflict) ?? Self.tornTransaction(conflict)
+                    Self.clockSkewNote(conflict) ?? Self.tornTransactionNote(conflict)
                         ?? (conflict.hasEqualItems ? "equal items" : "")
                 ),
             ])
@@ -55,13 +55,13 @@ public struct ConflictView {
             text += self.style.dim("details: atoll conflicts \(id)\n")
         }
         text += "\n" + self.style.bold("By cause") + "\n"
-        text += LossCauseView.text(LossCauseView.json(causes.causes), max: 20, indent: 0, self.style)
+        text += LostWriteCauseView.render(LostWriteCauseView.encodeCauses(causes.causes), max: 20, indent: 0, style: self.style)
         text += causes.notes.map { self.style.dim(Escape.terminal($0, max: 500)) + "\n" }.joined()
-        return text + self.caveats(report)
+        return text + self.renderCaveats(report)
     }
 
     /// Explains why the list may be incomplete.
-    private func caveats(_ report: SupervisorAPI.Conflicts) -> String {
+    private func renderCaveats(_ report: SupervisorAPI.Conflicts) -> String {
         var text = ""
         if report.forgotten {
             text += "older conflicts were discarded: each partition keeps its latest 16,384\n"
@@ -78,31 +78,31 @@ public struct ConflictView {
 
     // MARK: One conflict
 
-    func details(_ conflict: Conflict) -> String {
+    func renderDetails(_ conflict: Conflict) -> String {
         let regions = conflict.decidedIn
         var text = self.style.bold(conflict.id)
-        text += " \(conflict.table) \(KeyText.key(conflict.key))\n"
+        text += " \(conflict.table) \(AttributeFormatter.formatKey(conflict.key))\n"
         text +=
             conflict.relation == "concurrent"
             ? "  the writes were concurrent; the later timestamp won\n"
             : "  the losing write came later, but clock skew gave it the earlier timestamp\n"
-        text += "  resolved \(TimeText.localTime(conflict.decidedAtNs)) in "
-        text += regions.joined(separator: ", ") + ", margin \(Self.margin(conflict))\n"
-        for note in [Self.clockSkewNote(conflict), Self.tornTransaction(conflict)] {
+        text += "  resolved \(LocalTimeFormat.localTime(conflict.decidedAtNs)) in "
+        text += regions.joined(separator: ", ") + ", margin \(Self.formatTimestampGap(conflict))\n"
+        for note in [Self.clockSkewNote(conflict), Self.tornTransactionNote(conflict)] {
             if let note { text += "  " + self.style.yellow(note) + "\n" }
         }
-        return text + self.version("won", conflict.winner)
-            + self.version("lost", conflict.loser)
+        return text + self.renderWrite(title: "won", write: conflict.winner)
+            + self.renderWrite(title: "lost", write: conflict.loser)
     }
 
-    private func version(_ title: String, _ side: NodeAPI.Conflict.Write) -> String {
+    private func renderWrite(title: String, write side: NodeAPI.Conflict.Write) -> String {
         let time = side.time
         var text = "\n\(title): \(side.region), timestamp "
-        text += TimeText.localTime(UInt64(time) ?? 0) + self.style.dim(" (\(time))") + "\n"
+        text += LocalTimeFormat.localTime(UInt64(time) ?? 0) + self.style.dim(" (\(time))") + "\n"
         switch side.kind {
         case "delete": return text + "  a deletion\n"
         case "put":
-            let lines = (side.item ?? .null).pretty().split(separator: "\n")
+            let lines = (side.item ?? .null).prettyPrinted().split(separator: "\n")
             return text + lines.map { "  \(Escape.terminal(String($0), max: .max))\n" }.joined()
         case "unknown": return text + "  not recorded by the release that stored this conflict\n"
         default: return text + "  an item too large for the conflict log\n"
@@ -114,7 +114,7 @@ public struct ConflictView {
     /// Returns the region and its differing attributes: `us-east-1 a=1 b=0`.
     ///
     /// Equal items show their numbers first, because two increments can have the same result.
-    private static func side(of conflict: Conflict, won: Bool) -> String {
+    private static func summarizeWrite(of conflict: Conflict, won: Bool) -> String {
         let side = won ? conflict.winner : conflict.loser
         let region = side.region
         switch side.kind {
@@ -136,20 +136,20 @@ public struct ConflictView {
         guard !values.isEmpty else { return "\(region) wrote only the key" }
         let shown = values.prefix(3).map { name, own, other in
             let name = Escape.terminal(name, max: 40)
-            return own == .null ? "no \(name)" : "\(name)=\(KeyText.value(own, unlike: other))"
+            return own == .null ? "no \(name)" : "\(name)=\(AttributeFormatter.formatValue(own, comparedTo: other))"
         }
         let more = values.count - shown.count
         return ([region] + shown + (more > 0 ? ["+\(more)"] : [])).joined(separator: " ")
     }
 
-    private static func margin(_ conflict: Conflict) -> String {
+    private static func formatTimestampGap(_ conflict: Conflict) -> String {
         let margin = conflict.marginNs
         guard margin > 0 else { return "tie" }
         return margin < 1_000 ? "\(margin) ns" : DisplayFormat.duration(margin)
     }
 
     /// `1 of 2 writes of a transaction`: last-writer-wins kept the others.
-    private static func tornTransaction(_ conflict: Conflict) -> String? {
+    private static func tornTransactionNote(_ conflict: Conflict) -> String? {
         guard let transaction = conflict.loser.transaction, let lost = transaction.lost,
             lost < transaction.writes
         else { return nil }
@@ -168,7 +168,7 @@ public struct ConflictView {
             return "timestamp \(span) ahead: clock skew on an unknown node"
         }
         let nodes = clock.nodes
-        let owner = nodes.isEmpty ? region : NameList.text(nodes, max: self.nodesMax)
+        let owner = nodes.isEmpty ? region : NameList.format(nodes, max: self.nodesMax)
         return "clock of \(owner) \(span) " + (lead > 0 ? "ahead" : "behind")
     }
 }

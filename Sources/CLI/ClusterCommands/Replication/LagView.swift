@@ -21,19 +21,19 @@ public struct LagView {
         let unlagged =
             strong.isEmpty
             ? ""
-            : "strongly consistent (MRSC), no replication lag: \(NameList.text(strong, max: 8))\n"
+            : "strongly consistent (MRSC), no replication lag: \(NameList.format(strong, max: 8))\n"
                 + self.style.dim("for the state of their replicas: atoll status\n")
         guard !entries.isEmpty else {
             guard strong.isEmpty else {
-                return unlagged + UnreplicatedDataView.text(self.report.stranded, self.style)
+                return unlagged + UnreplicatedDataView.render(self.report.stranded, style: self.style)
             }
             guard silent.isEmpty else { return silent }
             guard !self.isOfIndexes else { return "no table has a global index\n" }
-            return Self.noGlobalTablesText(self.report.stranded, self.style)
+            return Self.renderNoGlobalTables(self.report.stranded, style: self.style)
         }
         let wanted = self.seconds ?? entries.map(\.window).max() ?? 0
         let nameHeading = self.isOfIndexes ? "table/index" : "table"
-        let hosts = HostView(self.report.hosts ?? [], self.style).text()
+        let hosts = HostStatusView(self.report.hosts ?? [], self.style).render()
         var table = ReportTable(
             headings: [
                 nameHeading, "from", "to", "window", "arrived", "p50", "p90", "p99", "max",
@@ -49,9 +49,9 @@ public struct LagView {
             let window = entry.window
             guard window == wanted || window == 0 else { continue }
             let offset = ClockOffset(entry.clockOffsetNs ?? nil, entry.clockErrorNs ?? nil)
-            let clocks = hosts.isEmpty ? [] : [HostView.cell(offset)]
-            table.addRow(Self.row(entry, window: window) + clocks)
-            if case .atLeast = Self.arrived(entry) {
+            let clocks = hosts.isEmpty ? [] : [HostStatusView.clockOffsetCell(offset)]
+            table.addRow(Self.makeLagRow(entry, window: window) + clocks)
+            if case .atLeast = Self.replicatedChangeCount(entry) {
                 note = self.style.dim(
                     "≥ arrived: samples from a stopped or unresponsive node are missing\n"
                 )
@@ -62,53 +62,53 @@ public struct LagView {
             note += "\n" + hosts
         }
         return table.rendered(self.style) + note + silent + unlagged
-            + UnreplicatedDataView.text(self.report.stranded, self.style)
+            + UnreplicatedDataView.render(self.report.stranded, style: self.style)
     }
 
     /// Even without global tables, a failed region may have data that exists nowhere else.
-    public static func noGlobalTablesText(_ stranded: [SupervisorAPI.Stranded], _ style: TextStyle) -> String
+    public static func renderNoGlobalTables(_ stranded: [SupervisorAPI.Stranded], style: TextStyle) -> String
     {
         "no table replicates between regions\n"
             + style.dim(
                 "add a replica from a region that has the table: "
-                    + ReplicaHint.command(to: "OTHER", from: "REGION", table: "TABLE") + "\n"
-            ) + UnreplicatedDataView.text(stranded, style)
+                    + AddReplicaSuggestion.awsCommandLine(to: "OTHER", from: "REGION", table: "TABLE") + "\n"
+            ) + UnreplicatedDataView.render(stranded, style: style)
     }
 
-    private static func arrived(_ entry: SupervisorAPI.LagEntry) -> BoundedMetric {
+    private static func replicatedChangeCount(_ entry: SupervisorAPI.LagEntry) -> BoundedMetric {
         guard let count = entry.count else { return .unknown }
         return entry.isWhole ? .exact(count) : .atLeast(count)
     }
 
-    private static func row(_ entry: SupervisorAPI.LagEntry, window: Int) -> [TableCell] {
+    private static func makeLagRow(_ entry: SupervisorAPI.LagEntry, window: Int) -> [TableCell] {
         let changes = entry.extra.changes
         let lags = [entry.p50Us, entry.p90Us, entry.p99Us, entry.maxUs, entry.untilSentP50Us]
-            .map { TableCell.number($0.map(self.microseconds) ?? "–") }
+            .map { TableCell.number($0.map(self.formatMicroseconds) ?? "–") }
         return [
             .plain(entry.table), .plain(entry.source),
             .plain(entry.destination),
             .number(window == 0 ? "–" : "\(window) s"),
-            .number(Self.arrived(entry).text()),
+            .number(Self.replicatedChangeCount(entry).formatted()),
         ] + lags + [
-            changes == .exact(0) ? .number("0") : .warningNumber(changes.text()),
-            .number(entry.extra.bytes.text(DisplayFormat.bytes)),
-            .number(entry.extra.age.text(self.microseconds)),
+            changes == .exact(0) ? .number("0") : .warningNumber(changes.formatted()),
+            .number(entry.extra.bytes.formatted(DisplayFormat.bytes)),
+            .number(entry.extra.age.formatted(self.formatMicroseconds)),
         ]
     }
 
-    private static func microseconds(_ value: UInt64) -> String { DisplayFormat.duration(value * 1_000) }
+    private static func formatMicroseconds(_ value: UInt64) -> String { DisplayFormat.duration(value * 1_000) }
 }
 
 /// Renders the data that exists only in regions that cannot replicate it.
 public enum UnreplicatedDataView {
     private static let namedMax = 8
 
-    public static func text(_ stranded: [SupervisorAPI.Stranded], _ style: TextStyle) -> String {
-        stranded.map { self.changes($0, style) + self.singleRegionTables($0, style) }.joined()
+    public static func render(_ stranded: [SupervisorAPI.Stranded], style: TextStyle) -> String {
+        stranded.map { self.renderBacklog($0, style: style) + self.renderSingleRegionTables($0, style: style) }.joined()
     }
 
     /// Describes a region's unreplicated changes to global tables.
-    private static func changes(_ entry: SupervisorAPI.Stranded, _ style: TextStyle) -> String {
+    private static func renderBacklog(_ entry: SupervisorAPI.Stranded, style: TextStyle) -> String {
         let region = entry.region
         let lastSeen =
             entry.sourceHeardMs.map {
@@ -127,18 +127,18 @@ public enum UnreplicatedDataView {
             return style.yellow("\(region) does not respond") + ", \(lastSeen)\(rest)\n"
         }
         let noun = least == 1 ? "change exists" : "changes exist"
-        return style.red("\(changes.text()) \(noun) only in \(region)") + "; \(lastSeen)\n"
+        return style.red("\(changes.formatted()) \(noun) only in \(region)") + "; \(lastSeen)\n"
     }
 
     /// Lists the tables that exist only in an unresponsive region.
-    private static func singleRegionTables(_ entry: SupervisorAPI.Stranded, _ style: TextStyle) -> String {
+    private static func renderSingleRegionTables(_ entry: SupervisorAPI.Stranded, style: TextStyle) -> String {
         let names = entry.ownTables
         guard !names.isEmpty else { return "" }
         let region = entry.region
         let count = entry.ownTableCount
         let shown = names.prefix(self.namedMax)
         let more = count > shown.count ? " and \(count - shown.count) more" : ""
-        let what = DisplayFormat.count(count, "table") + (count == 1 ? " exists" : " exist")
+        let what = DisplayFormat.pluralize(count, "table") + (count == 1 ? " exists" : " exist")
         return style.red("\(what) only in \(region)")
             + ": \(shown.joined(separator: ", "))\(more)\n"
     }

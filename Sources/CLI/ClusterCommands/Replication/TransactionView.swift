@@ -17,15 +17,15 @@ public struct TransactionView {
         let tables = self.report.tables
         let links = self.report.ways
         var text =
-            tables.isEmpty ? "no transactions recorded\n" : self.tables(tables) + self.explanation
+            tables.isEmpty ? "no transactions recorded\n" : self.renderOutcomeCounts(tables) + self.explanation
         if let since = self.report.countedSinceNs {
             text += self.style.dim(
-                "counts reset when a node starts; latest start: \(TimeText.localTime(since))\n"
+                "counts reset when a node starts; latest start: \(LocalTimeFormat.localTime(since))\n"
             )
         }
-        for held in self.report.held { text += self.line(held) }
+        for held in self.report.held { text += self.renderLockedItems(held) }
         if !links.isEmpty {
-            text += "\n" + self.linkTable(links)
+            text += "\n" + self.renderRegionPairs(links)
             text += self.style.dim(
                 """
                 partial: how long a region had only some of a recent transaction's writes
@@ -47,7 +47,7 @@ public struct TransactionView {
     }
 
     /// Describes items that stay locked until another partition reports their outcome.
-    private func line(_ held: Report.Held) -> String {
+    private func renderLockedItems(_ held: Report.Held) -> String {
         let items = held.items
         let age = held.ageNs.map { ", for \(DisplayFormat.duration($0))" } ?? ""
         let what = "\(items) \(items == 1 ? "item" : "items")"
@@ -69,7 +69,7 @@ public struct TransactionView {
         )
     }
 
-    private func tables(_ tables: [NodeAPI.Transactions.Table]) -> String {
+    private func renderOutcomeCounts(_ tables: [NodeAPI.Transactions.Table]) -> String {
         var table = ReportTable(
             headings: ["table", "committed", "cancelled", "conflicts", "recovered"],
             shrinking: [.drop("recovered"), .drop("cancelled"), .shorten("table", to: 12)]
@@ -87,7 +87,7 @@ public struct TransactionView {
         return table.rendered(self.style)
     }
 
-    private func linkTable(_ links: [Report.Way]) -> String {
+    private func renderRegionPairs(_ links: [Report.Way]) -> String {
         var table = ReportTable(
             headings: [
                 "from", "to", "measured", "partial p50", "p99", "max", "partial reads",

@@ -25,7 +25,7 @@ enum RingView {
     /// The most partitions of a table in the list of all tables.
     private static let partitionsMax = 16
 
-    static func text(_ ring: SupervisorAPI.Ring, isOfOneTable: Bool, _ style: TextStyle) -> String {
+    static func renderRing(_ ring: SupervisorAPI.Ring, isOfOneTable: Bool, style: TextStyle) -> String {
         var nodes = ReportTable(
             indent: 2,
             headings: ["node", "zone", "state", "ring share", "replicas", "leads"]
@@ -43,9 +43,9 @@ enum RingView {
                 ] + counts
             )
         }
-        let zones = DisplayFormat.count(Set(ring.nodes.map(\.zone)).count, "zone")
+        let zones = DisplayFormat.pluralize(Set(ring.nodes.map(\.zone)).count, "zone")
         let text =
-            "\(style.bold(ring.region)): \(DisplayFormat.count(ring.nodes.count, "node")) in \(zones)\n"
+            "\(style.bold(ring.region)): \(DisplayFormat.pluralize(ring.nodes.count, "node")) in \(zones)\n"
             + nodes.rendered(style)
         guard let tables = ring.tables else {
             return text + "\nNo node responds, so the partitions are unknown.\n"
@@ -54,11 +54,11 @@ enum RingView {
             return text + "\nThere are no tables. Create one with traffic: atoll load\n"
         }
         return text
-            + tables.map { self.text($0, limit: isOfOneTable ? .max : self.partitionsMax, style) }
+            + tables.map { self.renderPartitions(of: $0, limit: isOfOneTable ? .max : self.partitionsMax, style: style) }
             .joined()
     }
 
-    static func text(_ location: SupervisorAPI.Location, _ style: TextStyle) -> String {
+    static func renderKeyLocation(_ location: SupervisorAPI.Location, _ style: TextStyle) -> String {
         var rows = ReportTable(
             indent: 2,
             headings: ["region", "partition", "hashes", "leader", "followers"]
@@ -69,7 +69,7 @@ enum RingView {
                     [
                         .plain(region.region),
                         .number("\(partition.place) of \(region.partitionCount)"),
-                    ] + self.cells(partition)
+                    ] + self.partitionCells(partition)
                 )
             }
         }
@@ -78,10 +78,10 @@ enum RingView {
             + location.silent.map { "No node in \($0) responds.\n" }.joined()
     }
 
-    private static func text(
-        _ table: SupervisorAPI.Partitions.Table,
+    private static func renderPartitions(
+        of table: SupervisorAPI.Partitions.Table,
         limit: Int,
-        _ style: TextStyle
+        style: TextStyle
     ) -> String {
         var rows = ReportTable(
             indent: 2,
@@ -92,9 +92,9 @@ enum RingView {
                 BoundedMetric(exact: one.readUnits, lowerBound: one.readUnitsMin, upperBound: one.readUnitsMax)
                 + BoundedMetric(exact: one.writeUnits, lowerBound: one.writeUnitsMin, upperBound: one.writeUnitsMax)
             rows.addRow(
-                [.number("\(one.place)")] + self.cells(one) + [
+                [.number("\(one.place)")] + self.partitionCells(one) + [
                     one.hotForNs == nil
-                        ? .number(load.text()) : .warningNumber("hot " + load.text())
+                        ? .number(load.formatted()) : .warningNumber("hot " + load.formatted())
                 ]
             )
         }
@@ -102,7 +102,7 @@ enum RingView {
             table.table + (table.index.map { ", index " + $0 } ?? ""),
             table.partitions.dropFirst(limit).count
         )
-        return "\n\(style.bold(name)): \(DisplayFormat.count(table.partitions.count, "partition"))\n"
+        return "\n\(style.bold(name)): \(DisplayFormat.pluralize(table.partitions.count, "partition"))\n"
             + rows.rendered(style)
             + (rest > 0 ? "  and \(rest) more; add --table \(table.table)\n" : "")
     }
@@ -117,7 +117,7 @@ enum RingView {
         }
     }
 
-    private static func cells(_ partition: Partition) -> [TableCell] {
+    private static func partitionCells(_ partition: Partition) -> [TableCell] {
         let bounds = [self.share(partition.from), self.share(partition.to)]
         // With one decimal, both ends of a narrow range would look the same.
         let steps: Double = bounds[1] - bounds[0] < 0.002 ? 100 : 10

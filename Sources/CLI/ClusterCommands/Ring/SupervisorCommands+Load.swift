@@ -22,59 +22,59 @@ extension SupervisorCommands {
         $ atoll load status # by region
         """
 
-    func load() throws(ClusterError) -> Int32 {
+    func runLoadCommand() throws(ClusterError) -> Int32 {
         if self.command.spec.name == "load status" {
-            return try self.show(SupervisorAPI.load, text: Self.text)
+            return try self.callAndPrint(SupervisorAPI.load, text: Self.renderLoadStatus)
         }
-        guard self.command.has("--stop") else { return try self.startLoad() }
+        guard self.command.hasOption("--stop") else { return try self.startLoadGenerator() }
         let settings = ["--rate", "--region", "--reads", "--hot-key", "--table"]
-        if let option = settings.first(where: self.command.has) {
+        if let option = settings.first(where: self.command.hasOption) {
             throw ClusterError("--stop ends all generated traffic", hint: "Omit \(option).")
         }
-        return try self.show(SupervisorAPI.stopLoad, text: Self.text)
+        return try self.callAndPrint(SupervisorAPI.stopLoad, text: Self.renderLoadStatus)
     }
 
-    private func startLoad() throws(ClusterError) -> Int32 {
+    private func startLoadGenerator() throws(ClusterError) -> Int32 {
         var request = SupervisorAPI.LoadRequest()
-        request.rate = try self.wholeNumber("--rate")
-        request.readPercent = try self.wholeNumber("--reads", unit: "%")
-        request.hotPercent = try self.wholeNumber("--hot-key", unit: "%")
-        request.table = self.command.value("--table")
-        if self.command.has("--region") { request.regions = self.command.values("--region") }
-        return try self.show(SupervisorAPI.startLoad, request) { status, _ in
-            Self.summary(of: status) + "Stop it: atoll load --stop\(self.command.clusterOption)\n"
+        request.rate = try self.parseIntegerOption("--rate")
+        request.readPercent = try self.parseIntegerOption("--reads", unit: "%")
+        request.hotPercent = try self.parseIntegerOption("--hot-key", unit: "%")
+        request.table = self.command.optionValue("--table")
+        if self.command.hasOption("--region") { request.regions = self.command.optionValues("--region") }
+        return try self.callAndPrint(SupervisorAPI.startLoad, request) { status, _ in
+            Self.renderLoadSummary(status) + "Stop it: atoll load --stop\(self.command.clusterOption)\n"
         }
     }
 
-    private static func text(of status: SupervisorAPI.LoadStatus, _ style: TextStyle) -> String {
+    private static func renderLoadStatus(_ status: SupervisorAPI.LoadStatus, style: TextStyle) -> String {
         var table = ReportTable(
             indent: 2,
             headings: ["region", "reads", "writes", "failed", "not sent", "last error"]
         )
         for region in status.regions {
             let counts = [region.reads, region.writes, region.failed, region.skipped].map {
-                TableCell.number(DisplayFormat.grouped($0))
+                TableCell.number(DisplayFormat.groupThousands($0))
             }
             table.addRow([.plain(region.region)] + counts + [.bad(region.lastError ?? "")])
         }
-        return self.summary(of: status) + (status.regions.isEmpty ? "" : table.rendered(style))
+        return self.renderLoadSummary(status) + (status.regions.isEmpty ? "" : table.rendered(style))
     }
 
-    private static func summary(of status: SupervisorAPI.LoadStatus) -> String {
+    private static func renderLoadSummary(_ status: SupervisorAPI.LoadStatus) -> String {
         guard let settings = status.settings else {
             return "No traffic is being generated. Start it: atoll load\n"
         }
         let hot = settings.hotPercent ?? 0
         return (status.isRunning ? "Sending" : "Stopped")
             + " \(settings.rate ?? 0) requests/s to \(settings.table ?? "") in "
-            + "\(DisplayFormat.count(status.regions.count, "region")): "
+            + "\(DisplayFormat.pluralize(status.regions.count, "region")): "
             + "\(settings.readPercent ?? 0)% reads"
             + (hot > 0 ? ", \(hot)% on \(status.hotKey ?? "one key")\n" : "\n")
     }
 
-    private func wholeNumber(_ option: String, unit: Character? = nil) throws(ClusterError) -> Int?
+    private func parseIntegerOption(_ option: String, unit: Character? = nil) throws(ClusterError) -> Int?
     {
-        guard let text = self.command.value(option) else { return nil }
+        guard let text = self.command.optionValue(option) else { return nil }
         guard let number = Int(text.last == unit ? text.dropLast() : text[...]) else {
             throw ClusterError(
                 "\(option) \(Escape.terminal(text)) is not a whole number",

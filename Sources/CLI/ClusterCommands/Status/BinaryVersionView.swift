@@ -20,7 +20,7 @@ struct BinaryVersionView {
     }
 
     /// Returns the lines for `atoll status`; empty while all processes run the same binary.
-    func notice(_ style: TextStyle) -> String {
+    func renderMixedVersionNotice(_ style: TextStyle) -> String {
         guard self.programs.count > 1 else { return "" }
         let isMixed = self.programs.count { !$0.nodes.isEmpty } > 1
         return (isMixed ? style.yellow("the nodes run different binaries:") + "\n" : "") + self.text

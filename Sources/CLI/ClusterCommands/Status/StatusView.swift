@@ -16,11 +16,11 @@ public struct StatusView {
     }
 
     public var text: String {
-        let dax = DaxTables(clusters: self.status.dax ?? [], style: self.style).nodes
+        let dax = DaxStatusView(clusters: self.status.dax ?? [], style: self.style).nodes
         var text = self.headline + "\n" + self.nodeTable + "\n" + dax + self.tableTable
-        text += StrongTable.text(self.status.strong ?? [], self.style)
-        let hosts = HostView(self.status.hosts ?? [], cuts: self.status.cuts ?? [], self.style)
-            .text()
+        text += MRSCTableReport.renderStatus(self.status.strong ?? [], style: self.style)
+        let hosts = HostStatusView(self.status.hosts ?? [], cuts: self.status.cuts ?? [], self.style)
+            .render()
         if !hosts.isEmpty { text += "\n" + hosts }
         for node in self.status.nodes {
             if let end = Self.longExitReason(of: node) {
@@ -34,16 +34,16 @@ public struct StatusView {
             text += self.style.red("no leader: ") + group.text + "\n"
             if let hint = group.hint { text += self.style.dim("  \(hint)\n") }
         }
-        text += BinaryVersionView(self.status.programs).notice(self.style)
-        text += self.status.change?.notice(self.style) ?? ""
-        text += self.status.route.map { RouteView($0, self.style).summary } ?? ""
-        text += TraceNotice.text(self.status, self.style)
-        text += LongTimeoutNotice.text(self.status, self.style)
-        text += UnreplicatedDataView.text(self.status.stranded, self.style)
-        text += StreamTable.earlyTrimNotice(self.status.shortStreams, self.style)
+        text += BinaryVersionView(self.status.programs).renderMixedVersionNotice(self.style)
+        text += self.status.change?.renderProgress(self.style) ?? ""
+        text += self.status.route.map { GlobalEndpointView($0, self.style).summary } ?? ""
+        text += TracingStatusView.render(self.status, style: self.style)
+        text += TimeScaleStatusView.render(self.status, style: self.style)
+        text += UnreplicatedDataView.render(self.status.stranded, style: self.style)
+        text += StreamStatusView.renderEarlyTrimWarning(self.status.shortStreams, style: self.style)
         if self.hasPartitions { text += "\n" + self.partitionTable }
         if !self.status.faults.isEmpty {
-            text += "\n" + FaultView(self.style, clusterOption: self.clusterOption).list(self.status.faults)
+            text += "\n" + FaultView(self.style, clusterOption: self.clusterOption).renderFaultList(self.status.faults)
         }
         for event in self.status.events.suffix(5) {
             let ago = DisplayFormat.duration(event.agoMs * 1_000_000)
@@ -119,12 +119,12 @@ public struct StatusView {
                 let report = node.report
                 table.addRow([
                     .plain(index == 0 ? region.name : ""),
-                    .plain(node.name), Self.state(node),
+                    .plain(node.name), Self.stateCell(for: node),
                     .count(node.pid), .count(node.port),
                     .count(report?.groups.leading), .count(report?.groups.total),
-                    .number(Self.ringShare(of: node)),
+                    .number(Self.formatRingShare(of: node)),
                     .number(report.map { DisplayFormat.bytes($0.residentBytes) } ?? "–"),
-                    Self.clock(report?.clock.offsetNs ?? 0), Self.disk(node),
+                    Self.clockOffsetCell(report?.clock.offsetNs ?? 0), Self.diskCell(for: node),
                     .number(report.map { DisplayFormat.duration($0.uptimeMs * 1_000_000) } ?? "–"),
                 ])
             }
@@ -132,12 +132,12 @@ public struct StatusView {
         return table.rendered(self.style)
     }
 
-    private static func clock(_ offset: Int64) -> TableCell {
+    private static func clockOffsetCell(_ offset: Int64) -> TableCell {
         offset == 0 ? .number("–") : .warningNumber(DisplayFormat.signedDuration(offset))
     }
 
     /// For an unresponsive node, only a wipe of its disk is known.
-    private static func disk(_ node: ClusterStatus.Node) -> TableCell {
+    private static func diskCell(for node: ClusterStatus.Node) -> TableCell {
         if node.wiped { return .bad("erased") }
         switch node.report?.disk {
         case "ok": return .plain("ok")
@@ -146,7 +146,7 @@ public struct StatusView {
         }
     }
 
-    private static func state(_ node: ClusterStatus.Node) -> TableCell {
+    private static func stateCell(for node: ClusterStatus.Node) -> TableCell {
         let state = node.state
         switch state {
         case "ready":
@@ -173,7 +173,7 @@ public struct StatusView {
     }
 
     /// Returns a node's share of its region's hash ring: `33.1 %`.
-    private static func ringShare(of node: ClusterStatus.Node) -> String {
+    private static func formatRingShare(of node: ClusterStatus.Node) -> String {
         guard let share = node.report?.ring.first(where: { $0.node == node.name })?.share else {
             return "–"
         }
@@ -186,7 +186,7 @@ public struct StatusView {
             headings: ["table", "region", "status", "partitions led", "items", "bytes", "leaders"],
             shrinking: [.shorten("leaders", to: 12), .drop("leaders"), .drop("bytes")]
         )
-        let all = self.status.regions.map { ($0.name, TableReport.all(in: $0), $0.tables) }
+        let all = self.status.regions.map { ($0.name, TableReport.collectTables(in: $0), $0.tables) }
         let names = Set(all.flatMap { $0.1.map(\.name) + $0.2 }).sorted()
         for name in names {
             for (region, tables, last) in all {
@@ -203,7 +203,7 @@ public struct StatusView {
                 }
                 table.addRow([
                     .plain(name), .plain(region), report.statusCell, report.ledText,
-                    .number(report.items.text()), .number(report.bytes.text(DisplayFormat.bytes)),
+                    .number(report.items.formatted()), .number(report.bytes.formatted(DisplayFormat.bytes)),
                     .dim(report.leaders.joined(separator: " ")),
                 ])
             }
@@ -222,7 +222,7 @@ public struct StatusView {
             shrinking: [.drop("commit"), .drop("applied"), .drop("term"), .drop("bytes")]
         )
         for region in self.status.regions {
-            for report in TableReport.all(in: region) {
+            for report in TableReport.collectTables(in: region) {
                 for partition in report.partitions {
                     let lead = partition.leaderReport
                     table.addRow([

@@ -11,9 +11,9 @@ struct AlarmsCommand {
     let console: Console
     let client: ControlClient
 
-    func route() throws(ClusterError) -> Int32 {
-        let (action, address) = (self.command.positionals[0], self.command.positional(1))
-        guard (address == nil) == self.command.has("--remove") else {
+    func setNotificationRoute() throws(ClusterError) -> Int32 {
+        let (action, address) = (self.command.positionals[0], self.command.positional(at: 1))
+        guard (address == nil) == self.command.hasOption("--remove") else {
             throw ClusterError(
                 "a route needs an address, or --remove",
                 hint: "For example: atoll alarm route on-call http://localhost:9000/alarms"
@@ -27,13 +27,13 @@ struct AlarmsCommand {
         return ExitCode.success
     }
 
-    static func text(_ list: AlarmList, _ style: TextStyle, clusterOption: String) -> String {
+    static func renderAlarms(_ list: AlarmList, style: TextStyle, clusterOption: String) -> String {
         let alarms = list.alarms
         var table = ReportTable(
             headings: ["region", "alarm", "state", "for", "latest", "condition", "missing data"],
             shrinking: [.drop("for"), .drop("missing data"), .shorten("condition", to: 20)]
         )
-        for alarm in alarms { table.addRow(self.row(alarm, now: list.now)) }
+        for alarm in alarms { table.addRow(self.makeAlarmRow(alarm, now: list.now)) }
         var text =
             alarms.isEmpty
             ? "No alarms. Create one as on AWS: aws cloudwatch put-metric-alarm\n"
@@ -41,12 +41,12 @@ struct AlarmsCommand {
         for (action, address) in list.routes.sorted(by: <) {
             text += "notifications for \(Escape.terminal(action, max: .max)) go to \(address)\n"
         }
-        let unrouted = Set(alarms.flatMap { $0.texts("Unrouted") }).sorted()
+        let unrouted = Set(alarms.flatMap { $0.stringArrayMember("Unrouted") }).sorted()
         for action in unrouted.prefix(5) {
             let name = Escape.terminal(action, max: .max)
             text +=
                 style.yellow("notifications for \(name) have no route") + "\n  atoll alarm route "
-                + "\(Escape.shell(action)) \(LocalAddress.form)\(clusterOption)\n"
+                + "\(Escape.shell(action)) \(LocalhostURL.form)\(clusterOption)\n"
         }
         return text
     }
@@ -56,31 +56,31 @@ struct AlarmsCommand {
         "LessThanThreshold": "<", "LessThanOrEqualToThreshold": "≤",
     ]
 
-    private static func row(_ alarm: JSONValue, now: Double) -> [TableCell] {
-        func text(_ name: String) -> String? { alarm[name]?.string }
-        let state = text("StateValue") ?? ""
+    private static func makeAlarmRow(_ alarm: JSONValue, now: Double) -> [TableCell] {
+        func stringMember(_ name: String) -> String? { alarm[name]?.string }
+        let state = stringMember("StateValue") ?? ""
         let age = max(0, now - (alarm["StateUpdatedTimestamp"]?.real ?? now))
         let watched =
-            text("MetricName").map {
-                "\(text("Statistic") ?? text("ExtendedStatistic") ?? "") \($0)"
+            stringMember("MetricName").map {
+                "\(stringMember("Statistic") ?? stringMember("ExtendedStatistic") ?? "") \($0)"
             }
         let periods = alarm["EvaluationPeriods"]?.int ?? 1
         let condition =
-            "\(watched ?? "expression") \(self.signs[text("ComparisonOperator") ?? ""] ?? "") "
-            + "\(self.number(alarm["Threshold"])), "
+            "\(watched ?? "expression") \(self.signs[stringMember("ComparisonOperator") ?? ""] ?? "") "
+            + "\(self.formatMetricValue(alarm["Threshold"])), "
             + "\(alarm["DatapointsToAlarm"]?.int ?? periods) of \(periods)"
             + (alarm["Period"]?.int.map { " × \($0) s" } ?? "")
-        let rule = text("AlarmRule")
+        let rule = stringMember("AlarmRule")
         return [
-            .plain(text("Region") ?? ""), .plain(text("AlarmName") ?? ""),
+            .plain(stringMember("Region") ?? ""), .plain(stringMember("AlarmName") ?? ""),
             state == "OK" ? .good(state) : state == "ALARM" ? .bad(state) : .warning(state),
             .number(DisplayFormat.duration(UInt64(age) * 1_000_000_000)),
-            .number(rule != nil ? "–" : self.number(alarm["Latest"])), .plain(rule ?? condition),
-            .plain(rule != nil ? "–" : text("WithoutData") ?? ""),
+            .number(rule != nil ? "–" : self.formatMetricValue(alarm["Latest"])), .plain(rule ?? condition),
+            .plain(rule != nil ? "–" : stringMember("WithoutData") ?? ""),
         ]
     }
 
-    private static func number(_ json: JSONValue?) -> String {
+    private static func formatMetricValue(_ json: JSONValue?) -> String {
         guard let value = json?.real else { return "no data" }
         let rounded = abs(value) < 1 ? (value * 1e6).rounded() / 1e6 : (value * 100).rounded() / 100
         return Int(exactly: rounded)?.description ?? rounded.description
@@ -88,9 +88,9 @@ struct AlarmsCommand {
 }
 
 extension SupervisorCommands {
-    func alarms() throws(ClusterError) -> Int32 {
-        try self.show(SupervisorAPI.alarms) {
-            AlarmsCommand.text($0, $1, clusterOption: self.command.clusterOption)
+    func showAlarms() throws(ClusterError) -> Int32 {
+        try self.callAndPrint(SupervisorAPI.alarms) {
+            AlarmsCommand.renderAlarms($0, style: $1, clusterOption: self.command.clusterOption)
         }
     }
 }

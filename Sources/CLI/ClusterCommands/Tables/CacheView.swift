@@ -24,8 +24,8 @@ public struct CacheView {
                 + "cache would save: atoll cost\(self.clusterOption)\n"
         }
         let parts = self.reports.flatMap { report in
-            [self.heading(report) + self.nodes(report), self.tables(report), self.ages(report)]
-                + [self.stale(report)]
+            [self.renderHeading(report) + self.renderNodes(report), self.renderTableHitRates(report), self.renderAgeHistogram(report)]
+                + [self.renderStaleItems(report)]
         }
         let note =
             "Counters reset when a node restarts. Cached queries are not checked for staleness."
@@ -33,17 +33,17 @@ public struct CacheView {
             .joined(separator: "\n")
     }
 
-    private func heading(_ report: Cluster) -> String {
+    private func renderHeading(_ report: Cluster) -> String {
         let (item, page) = (report.itemLifetimeNs, report.pageLifetimeNs)
-        let items = item == 0 ? "until they are evicted" : "for " + Self.durationText(item)
-        let pages = page == 0 ? "not at all" : "for " + Self.durationText(page)
+        let items = item == 0 ? "until they are evicted" : "for " + Self.formatDuration(item)
+        let pages = page == 0 ? "not at all" : "for " + Self.formatDuration(page)
         return "\(self.style.bold("\(report.name) in \(report.region)")): "
             + "\(report.url), SDK endpoint "
             + "\(report.endpoint)\n  items are cached \(items), queries "
             + "\(pages); \(DisplayFormat.bytes(report.bytesMax)) per node\n\n"
     }
 
-    private func nodes(_ report: Cluster) -> String {
+    private func renderNodes(_ report: Cluster) -> String {
         var table = ReportTable(
             indent: 2,
             headings: [
@@ -59,7 +59,7 @@ public struct CacheView {
                 continue
             }
             let metrics = [
-                Self.durationText(status.uptimeNs), "\(node.counts.hits)",
+                Self.formatDuration(status.uptimeNs), "\(node.counts.hits)",
                 "\(node.counts.misses)", "\(node.items ?? 0)",
                 "\(status.pages)", DisplayFormat.bytes(UInt64(clamping: status.bytes)),
                 "\(status.evicted)", "\(status.expired)",
@@ -70,7 +70,7 @@ public struct CacheView {
         return table.rendered(self.style)
     }
 
-    private func tables(_ report: Cluster) -> String {
+    private func renderTableHitRates(_ report: Cluster) -> String {
         guard let totals = report.extra.totals else { return "" }
         let unresponsive = report.nodes.filter { $0.status == nil }.map(\.name).joined(separator: ", ")
         let gap = unresponsive.isEmpty ? "" : self.style.yellow("  counters are missing for \(unresponsive)") + "\n"
@@ -87,20 +87,20 @@ public struct CacheView {
             let counts = [
                 row.itemHits, row.itemMisses, row.pageHits, row.pageMisses, row.passed, row.writes,
             ].map(\.description)
-            let rate = DisplayFormat.hitRate(row.hits, row.misses) ?? "–"
-            let metrics = [rate] + counts + [CapacityView.text(row.savedReadUnits)]
+            let rate = DisplayFormat.hitRate(hits: row.hits, misses: row.misses) ?? "–"
+            let metrics = [rate] + counts + [CapacityView.formatUnits(row.savedReadUnits)]
             table.addRow([.plain(row.name ?? "")] + metrics.map { .number($0) })
         }
         return table.rendered(self.style) + gap
     }
 
-    private func ages(_ report: Cluster) -> String {
+    private func renderAgeHistogram(_ report: Cluster) -> String {
         guard let ages = report.extra.totals?.ages else { return "" }
         let rows = [
             (title: "in cache", counts: ages.held), (title: "when served", counts: ages.served),
         ]
         guard rows.contains(where: { $0.counts.contains { $0 > 0 } }) else { return "" }
-        let bounds = ages.boundsNs.map(Self.durationText)
+        let bounds = ages.boundsNs.map(Self.formatDuration)
         var table = ReportTable(indent: 2, headings: ["age up to"] + bounds + ["more"])
         for (title, counts) in rows {
             table.addRow([.plain(title)] + counts.map { .number($0 == 0 ? "–" : "\($0)") })
@@ -108,7 +108,7 @@ public struct CacheView {
         return table.rendered(self.style)
     }
 
-    private func stale(_ report: Cluster) -> String {
+    private func renderStaleItems(_ report: Cluster) -> String {
         guard let sample = report.stale, let count = sample.count else {
             let who =
                 report.stale == nil ? "DAX" : "database"
@@ -129,7 +129,7 @@ public struct CacheView {
             let texts = [
                 entry.table, entry.key, entry.cached, entry.stored, entry.writtenIn ?? "–",
             ].map(TableCell.plain)
-            table.addRow(texts + [.warningNumber(entry.leftNs.map(Self.durationText) ?? "never")])
+            table.addRow(texts + [.warningNumber(entry.leftNs.map(Self.formatDuration) ?? "never")])
         }
         let more = count > Self.staleShownMax ? "--json lists all. " : ""
         let flush = "atoll dax flush --region \(report.region)\(self.clusterOption)"
@@ -138,7 +138,7 @@ public struct CacheView {
     }
 
     /// Formats a duration as a topology file does: `10ms`, `42s`, `4m 58s`, `1h`.
-    private static func durationText(_ nanoseconds: UInt64) -> String {
+    private static func formatDuration(_ nanoseconds: UInt64) -> String {
         let seconds = nanoseconds / 1_000_000_000
         guard seconds > 0 else { return "\(nanoseconds / 1_000_000)ms" }
         let parts = [(seconds / 3_600, "h"), (seconds / 60 % 60, "m"), (seconds % 60, "s")]
@@ -147,7 +147,7 @@ public struct CacheView {
     }
 
     /// Renders the result of `atoll dax flush`.
-    static func flushed(_ report: SupervisorAPI.DaxFlush, _ style: TextStyle) -> String {
+    static func renderFlushResult(_ report: SupervisorAPI.DaxFlush, style: TextStyle) -> String {
         let what = report.table.map { "table \($0)" } ?? "all tables"
         let (done, open) = (report.flushed, report.unconfirmed)
         guard done.count + open.count > 0 else {

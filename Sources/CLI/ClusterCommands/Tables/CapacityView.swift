@@ -19,18 +19,18 @@ struct CapacityView {
 
     var text: String {
         let all = self.report.tables
-        let shown = all.count <= 10 || self.isOfOneTable ? all : all.filter(Self.isUsed)
-        let details = shown.filter { self.isOfOneTable ? Self.isUsed($0) : Self.throttledCount($0) > 0 }
+        let shown = all.count <= 10 || self.isOfOneTable ? all : all.filter(Self.hasTraffic)
+        let details = shown.filter { self.isOfOneTable ? Self.hasTraffic($0) : Self.throttledCount($0) > 0 }
         var notes = self.caveats.map(self.style.yellow)
         if shown.count < all.count {
             notes.append("\(all.count - shown.count) tables and indexes consumed no capacity")
         }
-        if !self.isOfOneTable, shown.count(where: Self.isUsed) > details.count {
+        if !self.isOfOneTable, shown.count(where: Self.hasTraffic) > details.count {
             notes.append(self.style.dim("partitions and keys: atoll capacity TABLE"))
         }
         let parts =
-            [self.head, all.isEmpty ? "no tables found\n" : self.overview(shown)]
-            + details.map(self.details) + [notes.map { $0 + "\n" }.joined()]
+            [self.head, all.isEmpty ? "no tables found\n" : self.renderOverview(shown)]
+            + details.map(self.renderTableDetails) + [notes.map { $0 + "\n" }.joined()]
         return parts.filter { !$0.isEmpty }.joined(separator: "\n")
     }
 
@@ -48,7 +48,7 @@ struct CapacityView {
         return self.style.bold("capacity \(capacity)") + ": \(meaning)\n"
             + self.style.dim(
                 "in the \(DisplayFormat.duration(now - min(now, since))) since "
-                    + TimeText.localTime(since).prefix { $0 != "." }
+                    + LocalTimeFormat.localTime(since).prefix { $0 != "." }
             ) + "\n"
     }
 
@@ -62,10 +62,10 @@ struct CapacityView {
                 "up to a second of usage may be missing from nodes that exited: ", ""
             ),
         ]
-        return gaps.filter { !$0.0.isEmpty }.map { $1 + NameList.text($0, max: 6) + $2 }
+        return gaps.filter { !$0.0.isEmpty }.map { $1 + NameList.format($0, max: 6) + $2 }
     }
 
-    private func overview(_ tables: [Capacity.Table]) -> String {
+    private func renderOverview(_ tables: [Capacity.Table]) -> String {
         guard !tables.isEmpty else { return "" }
         var grid = ReportTable(
             headings: ["table", "region", "mode", "", "units", "peak/s", "limit/s", "throttled"],
@@ -77,7 +77,7 @@ struct CapacityView {
                 $0 == "PROVISIONED" ? "provisioned" : "on demand"
             }
             let names = [
-                PartitionView.name(table.table, index: table.index), region, mode ?? "deleted",
+                PartitionView.qualifiedName(table.table, index: table.index), region, mode ?? "deleted",
             ]
             let isKnown = !self.report.silentRegions.contains(region)
             for (use, metrics) in table.uses {
@@ -93,17 +93,17 @@ struct CapacityView {
     /// An unresponsive region's last reported values are shown as lower bounds.
     private static func metricCells(_ use: Capacity.Use, isKnown: Bool) -> [TableCell] {
         let least = isKnown ? "" : "≥ "
-        let (peak, refused) = (least + Self.text(use.peakPerSecond), least + "\(use.refused)")
-        let limit = use.limitPerSecond.map { (use.limitMayHaveGrown ? "≥ " : "") + Self.text($0) }
+        let (peak, refused) = (least + Self.formatUnits(use.peakPerSecond), least + "\(use.refused)")
+        let limit = use.limitPerSecond.map { (use.limitMayHaveGrown ? "≥ " : "") + Self.formatUnits($0) }
         return [
-            .number(least + Self.text(use.units)),
+            .number(least + Self.formatUnits(use.units)),
             use.peakPerSecond > use.limitPerSecond ?? .infinity
                 ? .warningNumber(peak) : .number(peak),
             .number(limit ?? "–"), use.refused > 0 ? .warningNumber(refused) : .number(refused),
         ]
     }
 
-    private func details(_ table: Capacity.Table) -> String {
+    private func renderTableDetails(_ table: Capacity.Table) -> String {
         var lines = table.uses.flatMap { name, use in
             ThrottleCause.allCases.compactMap { cause in
                 use.refusedFor[cause.name].map {
@@ -112,7 +112,7 @@ struct CapacityView {
             }
         }
         if let units = table.writes.replicatedUnits, units > 0 {
-            lines.append("\(Self.text(units)) write units were consumed by replicated writes")
+            lines.append("\(Self.formatUnits(units)) write units were consumed by replicated writes")
             if !table.writes.refusedFor.isEmpty {
                 lines.append(
                     "replicated writes count as throttled on each retry; none is lost: atoll lag"
@@ -120,19 +120,19 @@ struct CapacityView {
             }
         }
         let grids = [
-            self.partitions(table), self.hotKeyTable("key", of: table, used: table.hottestKeys, throttled: table.refusedKeys),
-            self.hotKeyTable("item", of: table, used: table.hottestItems, throttled: table.refusedItems),
+            self.renderPartitions(table), self.renderHotKeys("key", of: table, used: table.hottestKeys, throttled: table.refusedKeys),
+            self.renderHotKeys("item", of: table, used: table.hottestItems, throttled: table.refusedItems),
         ]
-        return self.style.bold(PartitionView.name(table.table, index: table.index))
+        return self.style.bold(PartitionView.qualifiedName(table.table, index: table.index))
             + " in \(table.region)\n" + lines.map { "  \($0)\n" }.joined() + grids.joined()
             + table.remedies.map { "  \(self.style.bold("fix")): \($0)\n" }.joined()
     }
 
-    private func partitions(_ table: Capacity.Table) -> String {
-        func load(_ part: Capacity.Partition) -> (refused: UInt64, units: Double) {
+    private func renderPartitions(_ table: Capacity.Table) -> String {
+        func partitionLoad(_ part: Capacity.Partition) -> (refused: UInt64, units: Double) {
             (part.readsRefused + part.writesRefused, part.readUnits + 3 * part.writeUnits)
         }
-        let all = table.partitions.sorted { load($0) > load($1) }
+        let all = table.partitions.sorted { partitionLoad($0) > partitionLoad($1) }
         guard !all.isEmpty else { return "" }
         var grid = ReportTable(
             indent: 2,
@@ -140,11 +140,11 @@ struct CapacityView {
         )
         for part in all.prefix(Self.partitionsMax) {
             grid.addRow([
-                .number("\(part.partition)"), .number(Self.text(part.readUnits)),
-                .number(Self.text(part.writeUnits)), .number("\(load(part).refused)"),
+                .number("\(part.partition)"), .number(Self.formatUnits(part.readUnits)),
+                .number(Self.formatUnits(part.writeUnits)), .number("\(partitionLoad(part).refused)"),
             ])
         }
-        let limits = table.uses.map { Self.text($1.partitionLimitPerSecond) }
+        let limits = table.uses.map { Self.formatUnits($1.partitionLimitPerSecond) }
         let more =
             all.count > Self.partitionsMax ? "\(all.count - Self.partitionsMax) more: --json; " : ""
         return grid.rendered(self.style)
@@ -155,7 +155,7 @@ struct CapacityView {
     }
 
     /// Shows only keys that have at least 1% of the total, and a weight above their error.
-    private func hotKeyTable(
+    private func renderHotKeys(
         _ heading: String,
         of table: Capacity.Table,
         used: [Capacity.Key],
@@ -174,23 +174,23 @@ struct CapacityView {
             headings: [heading, "partition", "read units", "write units", "throttled"],
             shrinking: [.shorten(heading, to: 16)]
         )
-        func metricCell(_ key: Capacity.Key?, _ value: (Capacity.Key) -> Double) -> TableCell {
-            .number(key.map { ($0.error == 0 ? "" : "≥ ") + Self.text(value($0)) } ?? "–")
+        func makeMetricCell(_ key: Capacity.Key?, _ value: (Capacity.Key) -> Double) -> TableCell {
+            .number(key.map { ($0.error == 0 ? "" : "≥ ") + Self.formatUnits(value($0)) } ?? "–")
         }
         for name in names.prefix(Self.keysMax) {
             let (use, throttles) = (used.first { $0.key == name }, refused.first { $0.key == name })
             grid.addRow([
                 .plain(Escape.terminal(name, max: 60)),
                 .number((use ?? throttles)?.partition?.description ?? "–"),
-                metricCell(use, \.reads), metricCell(use, \.writes),
-                Self.throttledCount(table) == 0 ? .number("0") : metricCell(throttles, \.weight),
+                makeMetricCell(use, \.reads), makeMetricCell(use, \.writes),
+                Self.throttledCount(table) == 0 ? .number("0") : makeMetricCell(throttles, \.weight),
             ])
         }
         return grid.rendered(self.style)
     }
 
     /// Formats capacity units without an exponent or trailing zeros.
-    static func text(_ units: Double) -> String {
+    static func formatUnits(_ units: Double) -> String {
         let millionths = UInt64(exactly: (units * 1e6).rounded())
         return millionths.flatMap { JSONValue.decimal($0, places: 6).numberText } ?? "\(units)"
     }
@@ -199,7 +199,7 @@ struct CapacityView {
         table.reads.refused + table.writes.refused
     }
 
-    private static func isUsed(_ table: Capacity.Table) -> Bool {
+    private static func hasTraffic(_ table: Capacity.Table) -> Bool {
         Self.throttledCount(table) > 0 || table.reads.units > 0 || table.writes.units > 0
     }
 }

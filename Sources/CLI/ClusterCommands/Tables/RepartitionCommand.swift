@@ -16,14 +16,14 @@ struct RepartitionCommand {
     private static let timeout: Nanoseconds = .seconds(60)
 
     func run() throws(ClusterError) -> Int32 {
-        let begun = try self.begin()
+        let begun = try self.startRepartition()
         let (region, children) = (begun.region, begun.succession.heirs)
         let (table, done) = try MainLoop.run { loop throws(ClusterError) in
-            try await self.follow(children, in: region, loop)
+            try await self.waitForChildPartitions(children, in: region, on: loop)
         }
         let partitions = table.partitions
         let made = partitions.filter { children.contains($0.id) }
-        if self.command.has("--json") {
+        if self.command.hasOption("--json") {
             self.console.print([
                 "region": .string(region), "succession": JSONValue(encoding: done),
                 "heirs": JSONValue(encoding: made), "partitions": .integer(partitions.count),
@@ -36,23 +36,23 @@ struct RepartitionCommand {
             + self.console.style.green("✓") + "\n"
         for child in made {
             let items =
-                child.items.map { DisplayFormat.count(Int(clamping: $0), "item") } ?? "no leader yet"
+                child.items.map { DisplayFormat.pluralize(Int(clamping: $0), "item") } ?? "no leader yet"
             text += "  partition \(child.place): \(items)\n"
         }
         self.showProgress("")
         self.console.print(
-            text + "\(PartitionView.name(table.table, index: table.index)) has "
-                + "\(DisplayFormat.count(partitions.count, "partition")) in \(region)\n"
+            text + "\(PartitionView.qualifiedName(table.table, index: table.index)) has "
+                + "\(DisplayFormat.pluralize(partitions.count, "partition")) in \(region)\n"
         )
         return ExitCode.success
     }
 
-    private func begin() throws(ClusterError) -> SupervisorAPI.Reshape {
+    private func startRepartition() throws(ClusterError) -> SupervisorAPI.Reshape {
         let command = self.command
         var request = SupervisorAPI.ReshapeRequest { $0.table = command.positionals[0] }
-        (request.region, request.index) = (command.value("--region"), command.value("--index"))
-        (request.key, request.at) = (command.value("--key"), command.value("--at"))
-        if let text = self.command.value("--partition") {
+        (request.region, request.index) = (command.optionValue("--region"), command.optionValue("--index"))
+        (request.key, request.at) = (command.optionValue("--key"), command.optionValue("--at"))
+        if let text = self.command.optionValue("--partition") {
             guard let position = Int(text) else {
                 throw ClusterError(
                     "--partition \(text) is not a number",
@@ -64,20 +64,20 @@ struct RepartitionCommand {
         let isMerge = command.spec.verb == "merge"
         let route = isMerge ? SupervisorAPI.mergePartitions : SupervisorAPI.splitPartition
         while true {
-            switch try self.client.attempt(route, request) {
+            switch try self.client.callReturningResult(route, request) {
             case .success(let reply): return reply.value
             case .failure(let error) where error.status == 202:
                 request.id = try? error.details.decoded(as: SupervisorAPI.Reshape.Pending.self).id
                 self.showProgress("finding the split point")
             case .failure(let error):
-                if command.has("--json") { self.console.print(error.details) }
+                if command.hasOption("--json") { self.console.print(error.details) }
                 throw ClusterError(error.message, hint: error.hint ?? "")
             }
         }
     }
 
     /// Returns the table or index and the finished operation, once these child partitions serve.
-    @MainLoop private func follow(_ children: [UInt64], in region: String, _ loop: EventLoop)
+    @MainLoop private func waitForChildPartitions(_ children: [UInt64], in region: String, on loop: EventLoop)
         async throws(ClusterError) -> (SupervisorAPI.Partitions.Table, NodeAPI.Succession)
     {
         let name = self.command.positionals[0]
@@ -100,7 +100,7 @@ struct RepartitionCommand {
             if let inFlight {
                 if inFlight.bytesCopied != copied { movedAt = loop.now }
                 copied = inFlight.bytesCopied
-                self.showProgress(PartitionView.progress(inFlight))
+                self.showProgress(PartitionView.formatProgress(inFlight))
             }
             await loop.sleep(milliseconds: 100)
         }
@@ -113,8 +113,8 @@ struct RepartitionCommand {
 
     /// Overwrites one progress line, on a terminal only.
     private func showProgress(_ text: String) {
-        guard !self.command.has("--json"), isatty(STDOUT_FILENO) == 1 else { return }
+        guard !self.command.hasOption("--json"), isatty(STDOUT_FILENO) == 1 else { return }
         self.console.eraseLine()
-        self.console.print(CellText.truncated(text, to: (self.console.style.width ?? 80) - 1))
+        self.console.print(TerminalText.truncated(text, to: (self.console.style.width ?? 80) - 1))
     }
 }

@@ -4,11 +4,11 @@ import UserText
 
 /// `atoll tables`.
 extension SupervisorCommands {
-    private typealias Summary = SupervisorAPI.TableSummary
+    private typealias TableSummary = SupervisorAPI.TableSummary
 
-    func tables() throws(ClusterError) -> Int32 {
-        try self.show(SupervisorAPI.tables) { list, style in
-            var blocks = list.tables.map { Self.text(of: $0, style) }
+    func showTables() throws(ClusterError) -> Int32 {
+        try self.callAndPrint(SupervisorAPI.tables) { list, style in
+            var blocks = list.tables.map { Self.renderTableSummary($0, style: style) }
             if !list.unknown.isEmpty {
                 let regions = list.unknown.joined(separator: ", ")
                 blocks.append(style.yellow("may be incomplete: ") + "no response from \(regions)\n")
@@ -17,16 +17,16 @@ extension SupervisorCommands {
         }
     }
 
-    private static func text(of table: Summary, _ style: TextStyle) -> String {
+    private static func renderTableSummary(_ table: TableSummary, style: TextStyle) -> String {
         var facts = ReportTable(indent: 2)
-        func add(_ label: String, _ parts: [String?]) {
+        func addDetailRow(_ label: String, _ parts: [String?]) {
             facts.addRow([.dim(label), .plain(parts.compactMap { $0 }.joined(separator: ", "))])
         }
-        add(
+        addDetailRow(
             "key",
-            [Self.text(of: [table.partitionKey]), table.sortKey.map { Self.text(of: [$0]) }]
+            [Self.formatKeyAttributes([table.partitionKey]), table.sortKey.map { Self.formatKeyAttributes([$0]) }]
         )
-        add(
+        addDetailRow(
             "settings",
             [
                 table.consistency.lowercased() + " consistency",
@@ -36,18 +36,18 @@ extension SupervisorCommands {
             ]
         )
         for index in table.indexes {
-            let key = Self.text(of: [index.partitionKey] + index.morePartitionKeys)
-            add(
+            let key = Self.formatKeyAttributes([index.partitionKey] + index.morePartitionKeys)
+            addDetailRow(
                 "\(index.kind) index",
                 [
                     Escape.terminal(index.name)
                         + (index.partitionKey.name.isEmpty ? "" : ": \(key)"),
-                    index.sortKey.map { Self.text(of: [$0] + index.moreSortKeys) },
+                    index.sortKey.map { Self.formatKeyAttributes([$0] + index.moreSortKeys) },
                     "projects \(index.projection)", index.status == "ACTIVE" ? nil : index.status,
                 ]
             )
         }
-        for witness in table.witnesses { add("witness", [witness]) }
+        for witness in table.witnesses { addDetailRow("witness", [witness]) }
         var replicas = ReportTable(indent: 2)
         for replica in table.replicas {
             replicas.addRow([
@@ -55,7 +55,7 @@ extension SupervisorCommands {
                 replica.status == "ACTIVE"
                     ? .good("ACTIVE") : .warning(replica.status ?? "unknown"),
                 .number(
-                    replica.itemCount.map { DisplayFormat.grouped($0) + ($0 == 1 ? " item" : " items") }
+                    replica.itemCount.map { DisplayFormat.groupThousands($0) + ($0 == 1 ? " item" : " items") }
                         ?? "? items"
                 ),
                 .number(replica.sizeBytes.map(DisplayFormat.bytes) ?? ""),
@@ -66,7 +66,7 @@ extension SupervisorCommands {
             + replicas.rendered(style)
     }
 
-    private static func text(of keys: [Summary.Key]) -> String {
+    private static func formatKeyAttributes(_ keys: [TableSummary.Key]) -> String {
         keys.map { "\(Escape.terminal($0.name)) (\($0.type))" }.joined(separator: " + ")
     }
 }

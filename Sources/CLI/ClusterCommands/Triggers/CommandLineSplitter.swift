@@ -3,7 +3,7 @@
 /// Nothing is expanded, and no shell is involved.
 enum CommandLineSplitter {
     /// Returns nil for an unclosed quote or a trailing backslash.
-    static func arguments(in text: String) -> [String]? {
+    static func split(_ text: String) -> [String]? {
         var arguments: [String] = []
         var word: String?
         var quote: Character?

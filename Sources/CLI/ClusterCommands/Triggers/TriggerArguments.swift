@@ -10,7 +10,7 @@ struct TriggerArguments {
 
     init(_ command: ParsedCommand) throws(ClusterError) {
         var json: JSONValue = [
-            "StartingPosition": .string(command.has("--from-start") ? "TRIM_HORIZON" : "LATEST"),
+            "StartingPosition": .string(command.hasOption("--from-start") ? "TRIM_HORIZON" : "LATEST"),
             // A function that reports no item failures counts as successful, so this is always
             // safe.
             "FunctionResponseTypes": ["ReportBatchItemFailures"],
@@ -18,7 +18,7 @@ struct TriggerArguments {
         for (option, name) in [
             ("--batch-size", "BatchSize"), ("--retries", "MaximumRetryAttempts"),
         ] {
-            guard let text = command.value(option) else { continue }
+            guard let text = command.optionValue(option) else { continue }
             guard let number = Int(text) else {
                 throw ClusterError(
                     "\(option) \(text) is not a number",
@@ -27,8 +27,8 @@ struct TriggerArguments {
             }
             json[name] = .integer(number)
         }
-        if let text = command.value("--batch-window") {
-            let window = try OptionValue.duration("--batch-window", text)
+        if let text = command.optionValue("--batch-window") {
+            let window = try OptionValueParser.parseDuration(option: "--batch-window", text: text)
             guard window % Self.second == 0 else {
                 let hint = "For example: --batch-window 5s"
                 throw ClusterError(
@@ -38,10 +38,10 @@ struct TriggerArguments {
             }
             json["MaximumBatchingWindowInSeconds"] = .integer(window / Self.second)
         }
-        if let pattern = command.value("--filter") {
+        if let pattern = command.optionValue("--filter") {
             json["FilterCriteria"] = ["Filters": [["Pattern": .string(pattern)]]]
         }
-        for text in command.values("--set") {
+        for text in command.optionValues("--set") {
             let parts = text.split(separator: "=", maxSplits: 1).map(String.init)
             guard parts.count == 2 else {
                 let hint = "For example: --set ParallelizationFactor=2"
@@ -64,7 +64,7 @@ enum FunctionCommandLine {
 
     /// Splits a command, and throws with a hint if its first invocation would fail.
     static func validatedArguments(_ text: String) throws(ClusterError) -> [String] {
-        guard let arguments = CommandLineSplitter.arguments(in: text), let program = arguments.first, !program.isEmpty
+        guard let arguments = CommandLineSplitter.split(text), let program = arguments.first, !program.isEmpty
         else {
             throw ClusterError(
                 "--exec \"\(text)\" is not a valid command",

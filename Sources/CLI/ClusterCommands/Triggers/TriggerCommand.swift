@@ -8,7 +8,7 @@ import HTTPClient
 import JSON
 import Topology
 
-/// Runs `atoll trigger add` and `remove`.
+/// Runs `atoll trigger add` and `removeTrigger`.
 ///
 /// It calls a region's Lambda API like any client, and stores function definitions in the cluster's
 /// directory.
@@ -17,29 +17,29 @@ struct TriggerCommand {
     let console: Console
     let cluster: ClusterState
 
-    private var functions: FunctionFolder {
-        FunctionFolder(ClusterDirectory(path: self.cluster.directory))
+    private var functions: TriggerFunctionStore {
+        TriggerFunctionStore(ClusterDirectory(path: self.cluster.directory))
     }
 
     func run() throws(ClusterError) -> Int32 {
         switch self.command.spec.name {
-        case "trigger add": try self.add()
-        default: try self.remove()
+        case "trigger add": try self.addTrigger()
+        default: try self.removeTrigger()
         }
         return ExitCode.success
     }
 
     // MARK: Adding
 
-    private func add() throws(ClusterError) {
+    private func addTrigger() throws(ClusterError) {
         let table = self.command.positionals[0]
-        let region = try self.region(self.command.value("--region"))
+        let region = try self.resolveRegion(self.command.optionValue("--region"))
         var request = try TriggerArguments(self.command).json
         let function = try self.resolveFunction()
         request["EventSourceArn"] = .string(try self.ensureStream(of: table, in: region))
         request["FunctionName"] = .string(function)
-        if let file = self.command.value("--on-failure") {
-            let name = try self.define(.file(try Self.checkedWritablePath(file)), like: "failures")
+        if let file = self.command.optionValue("--on-failure") {
+            let name = try self.defineFunction(.file(try Self.checkedWritablePath(file)), preferredName: "failures")
             request["DestinationConfig"] = ["OnFailure": ["Destination": .string(name)]]
         }
         let response = try self.callLambda("POST", path: "", body: request, in: region)
@@ -50,9 +50,9 @@ struct TriggerCommand {
                     + "\(function)"
             )
         }
-        let json = try Self.result(of: response, region)
-        let isRead = self.waitUntilRead(json["UUID"]?.string ?? "")
-        if self.command.has("--json") { return self.console.print(json) }
+        let json = try Self.requireSuccess(response, from: region)
+        let isRead = self.waitForStreamReaders(trigger: json["UUID"]?.string ?? "")
+        if self.command.hasOption("--json") { return self.console.print(json) }
         let id = TriggerView.shortID(json["UUID"]?.string ?? "")
         self.console.print(
             "\(id): added a trigger on \(table) in \(region.name)\n"
@@ -62,7 +62,7 @@ struct TriggerCommand {
     }
 
     /// Waits briefly for the nodes to start reading a new trigger's stream.
-    private func waitUntilRead(_ id: String) -> Bool {
+    private func waitForStreamReaders(trigger id: String) -> Bool {
         let client = ControlClient(cluster: self.cluster)
         for _ in 0..<60 {
             let report = try? client.call(SupervisorAPI.triggers, timeoutMilliseconds: 5_000)
@@ -76,11 +76,11 @@ struct TriggerCommand {
     /// Returns a file's absolute path, rejecting an unwritable file that would silently lose
     /// records.
     private static func checkedWritablePath(_ file: String) throws(ClusterError) -> String {
-        let path = Files.absolute(file)
+        let path = Files.absolutePath(file)
         let isWritable =
             Files.exists(path)
             ? access(path, W_OK) == 0 && !Files.isDirectory(path)
-            : access(Files.directory(of: path), W_OK) == 0
+            : access(Files.parentDirectory(of: path), W_OK) == 0
         guard isWritable else {
             throw ClusterError(
                 "\(file) cannot be written",
@@ -90,7 +90,7 @@ struct TriggerCommand {
         return path
     }
 
-    private func region(_ name: String?) throws(ClusterError) -> ClusterState.Region {
+    private func resolveRegion(_ name: String?) throws(ClusterError) -> ClusterState.Region {
         guard let name else { return self.cluster.regions[0] }
         guard let region = self.cluster.regions.first(where: { $0.name == name }) else {
             let known = self.cluster.regions.map(\.name).joined(separator: ", ")
@@ -100,7 +100,7 @@ struct TriggerCommand {
     }
 
     private func resolveFunction() throws(ClusterError) -> String {
-        switch (self.command.value("--url"), self.command.value("--exec")) {
+        switch (self.command.optionValue("--url"), self.command.optionValue("--exec")) {
         case (let address?, nil): return address
         case (nil, let text?):
             let arguments = try FunctionCommandLine.validatedArguments(text)
@@ -112,7 +112,7 @@ struct TriggerCommand {
             // Name the function after its script, if it has one.
             let named = arguments.dropFirst().first { !$0.hasPrefix("-") } ?? arguments[0]
             let file = named.split(separator: "/").last.map(String.init) ?? named
-            return try self.define(definition, like: String(file.prefix { $0 != "." }))
+            return try self.defineFunction(definition, preferredName: String(file.prefix { $0 != "." }))
         default:
             throw ClusterError(
                 "a trigger needs either --exec or --url",
@@ -121,13 +121,13 @@ struct TriggerCommand {
         }
     }
 
-    private func define(
+    private func defineFunction(
         _ definition: FunctionDefinition,
-        like name: String
+        preferredName name: String
     ) throws(ClusterError) -> String {
-        guard !self.cluster.isAttached else { throw AttachedLimits.triggerError }
+        guard !self.cluster.isAttached else { throw MultiHostRestrictions.triggerError }
         do throws(FileError) {
-            return try self.functions.define(definition, like: name)
+            return try self.functions.defineFunction(definition, preferredName: name)
         } catch {
             throw ClusterError(error.description, hint: "The cluster's directory must be writable.")
         }
@@ -168,7 +168,7 @@ struct TriggerCommand {
         var body = more
         body["TableName"] = .string(table)
         let request = HTTPRequestBuilder.dynamoDB(operation, host: "127.0.0.1:\(region.port)")
-        let response = try Self.result(of: self.exchange(request, body, in: region), region)
+        let response = try Self.requireSuccess(self.sendRequest(request, body: body, in: region), from: region)
         return response["Table"] ?? response["TableDescription"] ?? .null
     }
 
@@ -181,7 +181,7 @@ struct TriggerCommand {
         var function: String
     }
 
-    private func remove() throws(ClusterError) {
+    private func removeTrigger() throws(ClusterError) {
         let selector = self.command.positionals[0]
         var known: [ExistingTrigger] = []
         var regionError: ClusterError?
@@ -212,8 +212,8 @@ struct TriggerCommand {
             )
         }
         let response = try self.callLambda("DELETE", path: "/\(one.id)", body: nil, in: one.region)
-        let json = try Self.result(of: response, one.region)
-        if self.command.has("--json") { return self.console.print(json) }
+        let json = try Self.requireSuccess(response, from: one.region)
+        if self.command.hasOption("--json") { return self.console.print(json) }
         self.console.print(
             "\(one.id.prefix(8)): removed the trigger on \(one.table) that invoked "
                 + "\(one.function) in \(one.region.name)\n"
@@ -224,8 +224,8 @@ struct TriggerCommand {
         var entries: [JSONValue] = []
         var query: String? = ""
         while let current = query {
-            let page = try Self.result(of: self.callLambda("GET", path: current, body: nil, in: region), region)
-            entries += page.list("EventSourceMappings")
+            let page = try Self.requireSuccess(self.callLambda("GET", path: current, body: nil, in: region), from: region)
+            entries += page.arrayMember("EventSourceMappings")
             query = page["NextMarker"]?.string.map { "?Marker=\($0)" }
         }
         return entries.map { entry in
@@ -260,18 +260,18 @@ struct TriggerCommand {
         request.setHeader("Content-Type", "application/json")
         request.setHeader("Authorization", "none")
         request.setHeader(HTTPRequestBuilder.toolHeader, "1")
-        return try self.exchange(request, body, in: region)
+        return try self.sendRequest(request, body: body, in: region)
     }
 
-    private func exchange(
+    private func sendRequest(
         _ request: HTTPRequestBuilder,
-        _ body: JSONValue?,
+        body: JSONValue?,
         in region: ClusterState.Region
     ) throws(ClusterError) -> Reply {
-        let bytes = request.bytes(body: body?.serialized() ?? [])
+        let bytes = request.serialize(body: body?.serialized() ?? [])
         let response: Reply?
         do throws(LoopError) {
-            response = try BlockingConnection(port: region.port).exchange(bytes, timeoutMilliseconds: 20_000)
+            response = try BlockingConnection(port: region.port).sendAndReceive(bytes, timeoutMilliseconds: 20_000)
         } catch {
             throw ClusterError(
                 "\(region.name) does not respond: \(error.description)",
@@ -284,9 +284,9 @@ struct TriggerCommand {
         return response
     }
 
-    private static func result(
-        of response: Reply,
-        _ region: ClusterState.Region
+    private static func requireSuccess(
+        _ response: Reply,
+        from region: ClusterState.Region
     ) throws(ClusterError) -> JSONValue {
         guard (200..<300).contains(response.status) else {
             let text = response.json.errorMessage ?? "HTTP \(response.status)"

@@ -7,7 +7,7 @@ struct TriggerView {
     let style: TextStyle
 
     /// Lists the triggers; `logs` returns the path of a function's output, if it has any.
-    func list(_ triggers: [SupervisorAPI.Trigger], logs: (String) -> String?) -> String {
+    func renderTriggers(_ triggers: [SupervisorAPI.Trigger], logs: (String) -> String?) -> String {
         guard !triggers.isEmpty else {
             return
                 "no triggers; to add one: atoll trigger add TABLE --exec \"python3 handler.py\"\n"
@@ -21,27 +21,27 @@ struct TriggerView {
                 + [.shorten("function", to: 16), .drop("region")]
         )
         for trigger in triggers {
-            let abandoned = Self.count(trigger.abandoned, of: trigger)
+            let abandoned = Self.boundedCount(trigger.abandoned, of: trigger)
             table.addRow([
                 .plain(Self.shortID(trigger.id)), .plain(trigger.table),
                 .plain(trigger.region),
-                .plain(Self.function(trigger)),
-                self.lagCell(trigger), .number(Self.count(trigger.taken, of: trigger).text()),
+                .plain(Self.functionLabel(for: trigger)),
+                self.lagCell(trigger), .number(Self.boundedCount(trigger.taken, of: trigger).formatted()),
                 abandoned.lowerBound ?? 0 > 0
-                    ? .warningNumber(abandoned.text()) : .number(abandoned.text()),
+                    ? .warningNumber(abandoned.formatted()) : .number(abandoned.formatted()),
             ])
         }
         return table.rendered(self.style)
-            + triggers.map { self.warnings(of: $0, logs) }.joined()
+            + triggers.map { self.renderWarnings(of: $0, logs: logs) }.joined()
     }
 
     /// Returns a lower bound if some partitions are not being read.
-    private static func count(_ count: UInt64?, of trigger: SupervisorAPI.Trigger) -> BoundedMetric {
+    private static func boundedCount(_ count: UInt64?, of trigger: SupervisorAPI.Trigger) -> BoundedMetric {
         guard let count else { return .unknown }
         return trigger.partitionsRead == trigger.partitions ? .exact(count) : .atLeast(count)
     }
 
-    private static func function(_ trigger: SupervisorAPI.Trigger) -> String {
+    private static func functionLabel(for trigger: SupervisorAPI.Trigger) -> String {
         Escape.terminal(trigger.command ?? trigger.function)
     }
 
@@ -57,19 +57,19 @@ struct TriggerView {
     }
 
     /// Returns a trigger's warnings, one per line.
-    private func warnings(of trigger: SupervisorAPI.Trigger, _ logs: (String) -> String?) -> String
+    private func renderWarnings(of trigger: SupervisorAPI.Trigger, logs: (String) -> String?) -> String
     {
         let name = self.style.yellow(Self.shortID(trigger.id)) + ": "
-        var lines = self.states(of: trigger) + (trigger.warnings ?? []).map(Self.line)
+        var lines = self.statusMessages(for: trigger) + (trigger.warnings ?? []).map(Self.truncateError)
         if let error = trigger.reportError {
-            lines.append("cannot record discarded batches: \(Self.line(error))")
+            lines.append("cannot record discarded batches: \(Self.truncateError(error))")
         }
         if let error = trigger.lastError {
             let failures = trigger.failures ?? 0
             let waits =
                 failures > 0
                 ? "its shard is blocked; failed \(failures) ×" : "the last invocation failed"
-            lines.append("\(waits): \(Self.line(error))")
+            lines.append("\(waits): \(Self.truncateError(error))")
         } else if let calling = trigger.callingNs, calling > Self.slowInvocationThreshold {
             lines.append(
                 "an invocation has been queued or running for \(DisplayFormat.duration(calling))"
@@ -88,9 +88,9 @@ struct TriggerView {
     private static let slowInvocationThreshold: UInt64 = 10_000_000_000
 
     /// Shortens a function's error message to one line.
-    private static func line(_ error: String) -> String { Escape.terminal(error, max: 300) }
+    private static func truncateError(_ error: String) -> String { Escape.terminal(error, max: 300) }
 
-    private func states(of trigger: SupervisorAPI.Trigger) -> [String] {
+    private func statusMessages(for trigger: SupervisorAPI.Trigger) -> [String] {
         var lines: [String] = []
         let all = trigger.partitions
         let held = trigger.partitionsCutOff
@@ -103,7 +103,7 @@ struct TriggerView {
         }
         if held > 0 {
             lines.append(
-                "invocations are paused in \(DisplayFormat.count(held, "partition")): the leader has no "
+                "invocations are paused in \(DisplayFormat.pluralize(held, "partition")): the leader has no "
                     + "lease or cannot reach the catalog leader; see atoll faults"
             )
         }
@@ -127,25 +127,25 @@ struct TriggerView {
         }
         if let count = trigger.abandoned, count > 0, trigger.function.contains(":kinesis:") {
             lines.append(
-                "discarded \(DisplayFormat.count(Int(clamping: count), "change")) that Kinesis cannot "
+                "discarded \(DisplayFormat.pluralize(Int(clamping: count), "change")) that Kinesis cannot "
                     + "accept (the limit is 1 MiB of JSON); the nodes' logs give the reasons"
             )
         }
         if let skipped = trigger.skipped, skipped > 0 {
-            lines.append("its filters skipped \(DisplayFormat.count(Int(clamping: skipped), "change"))")
+            lines.append("its filters skipped \(DisplayFormat.pluralize(Int(clamping: skipped), "change"))")
         }
         return lines
     }
 
     /// Renders one invocation for `--follow`.
-    func line(_ call: NodeAPI.TriggerCall) -> String {
-        let time = TimeText.localTime(call.atNs)
-        let changes = DisplayFormat.count(call.changes, "change")
+    func renderInvocation(_ call: NodeAPI.TriggerCall) -> String {
+        let time = LocalTimeFormat.localTime(call.atNs)
+        let changes = DisplayFormat.pluralize(call.changes, "change")
         let took = DisplayFormat.duration(call.tookNs)
         let location = "\(call.region ?? "") \(call.table)"
         let function = Escape.terminal(call.function)
         let what = "\(time)  \(location) → \(function): \(changes) in \(took)"
         guard let error = call.error else { return what + "\n" }
-        return what + self.style.yellow(", failed") + ": \(Self.line(error))\n"
+        return what + self.style.yellow(", failed") + ": \(Self.truncateError(error))\n"
     }
 }

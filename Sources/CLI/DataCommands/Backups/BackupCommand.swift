@@ -2,7 +2,7 @@ import CommandKit
 import ControlAPI
 import JSON
 
-/// `atoll backup` with `on`, `off` and `delete`, and `atoll backups`.
+/// `atoll backup` with `on`, `off` and `deleteBackup`, and `atoll backups`.
 struct BackupCommand {
     /// The time limit for refreshing PITR windows, in nanoseconds; the rest show their last state.
     private static let refreshTimeMax: UInt64 = 5_000_000_000
@@ -12,50 +12,50 @@ struct BackupCommand {
     private var command: ParsedCommand { self.context.command }
     private var reporter: CommandReporter { self.context.reporter }
 
-    func create() throws(ClusterError) {
-        let table = try self.context.table(self.command.positionals[0])
+    func createBackup() throws(ClusterError) {
+        let table = try self.context.findTable(self.command.positionals[0])
         let name =
-            self.command.value("--name")
-            ?? table.name.prefix(230) + "-" + TimeText.fileName(TimeText.now)
+            self.command.optionValue("--name")
+            ?? table.name.prefix(230) + "-" + LocalTimeFormat.fileNameTimestamp(LocalTimeFormat.now)
         let stopwatch = Stopwatch()
-        let response = try self.context.call(
+        let response = try self.context.callOperation(
             "CreateBackup",
             ["TableName": .string(table.name), "BackupName": .string(name)],
             in: table.region
         )
-        let arn = response["BackupDetails"]?.text("BackupArn") ?? ""
+        let arn = response["BackupDetails"]?.stringMember("BackupArn") ?? ""
         _ = try self.context.awaitJobSuccess(arn, activity: "backing up \(table.name)")
-        let backup = try self.context.backup(arn)
+        let backup = try self.context.findBackup(arn)
         // Backup names are not unique.
-        let word = (try? self.context.backup(name)) != nil ? name : backup.id
+        let word = (try? self.context.findBackup(name)) != nil ? name : backup.id
         self.reporter.printText(
             "\(self.reporter.style.bold(name)): \(table.name) in \(table.region) as of "
-                + "\(BackupsView.time(backup.momentNs)), "
-                + BackupsView.amount(items: backup.items, bytes: backup.bytes)
-                + ", \(stopwatch.text())\n  to restore it: "
+                + "\(BackupsView.formatTime(backup.momentNs)), "
+                + BackupsView.formatSize(items: backup.items, bytes: backup.bytes)
+                + ", \(stopwatch.formatElapsed())\n  to restore it: "
                 + self.context.commandLine("backup", "restore", "--from", word)
         )
-        self.reporter.printResult(JSONValue(encoding: backup).adding(["elapsedMs": stopwatch.milliseconds]))
+        self.reporter.printResult(JSONValue(encoding: backup).addingMembers(["elapsedMs": stopwatch.milliseconds]))
     }
 
     func setPITR(enabled isOn: Bool) throws(ClusterError) {
-        let days = self.command.value("--days").map { Int($0) ?? 0 }
+        let days = self.command.optionValue("--days").map { Int($0) ?? 0 }
         guard 1...35 ~= days ?? 1 else {
             throw ClusterError("--days must be from 1 to 35", hint: "For example: --days 7")
         }
-        let table = try self.context.table(self.command.positionals[0])
-        let regions = self.command.has("--region") ? [table.region] : table.regions
-        let former = try PITRWindow.all(of: table.name, self.context)
+        let table = try self.context.findTable(self.command.positionals[0])
+        let regions = self.command.hasOption("--region") ? [table.region] : table.regions
+        let former = try PITRWindow.fetchAll(table: table.name, context: self.context)
         var failures: [ClusterError] = []
         for region in regions {
             let was = former.first { $0.region == region }
             do throws(ClusterError) {
-                guard !Interrupt.wasReceived else {
+                guard !InterruptSignal.wasReceived else {
                     throw ClusterError("interrupted before \(region)", hint: "")
                 }
                 let kept = isOn ? days ?? was?.days : nil
-                try PITRWindow.setEnabled(isOn, days: kept, table: table.name, in: region, self.context)
-                let outcome = isOn ? try self.awaitEnabledMessage(table.name, in: region) : Self.disabledMessage(was)
+                try PITRWindow.setPITREnabled(isOn, days: kept, table: table.name, in: region, context: self.context)
+                let outcome = isOn ? try self.waitUntilPITREnabled(table.name, in: region) : Self.pitrDisabledMessage(was)
                 self.reporter.printText("\(table.name) in \(region): \(outcome)")
             } catch {
                 failures.append(error)
@@ -69,12 +69,12 @@ struct BackupCommand {
                 "  to restore: " + self.context.commandLine("backup", "restore", table.name, "--to", "TIME")
             )
         }
-        let windows = try self.context.backupList(table: table.name).windows
+        let windows = try self.context.fetchBackupList(table: table.name).windows
         self.reporter.printResult(["windows": JSONValue(encoding: windows)])
     }
 
-    private func awaitEnabledMessage(_ table: String, in region: String) throws(ClusterError) -> String {
-        guard let window = try PITRWindow.waitForBaseCopy(of: table, in: region, self.context),
+    private func waitUntilPITREnabled(_ table: String, in region: String) throws(ClusterError) -> String {
+        guard let window = try PITRWindow.waitForBaseCopy(of: table, in: region, context: self.context),
             let earliest = window.earliestNs
         else {
             throw ClusterError(
@@ -83,20 +83,20 @@ struct BackupCommand {
                 hint: "Check its progress: \(self.context.commandLine("backups", table))"
             )
         }
-        return "PITR is enabled; earliest restore time \(PITRWindow.text(earliest: earliest)), "
+        return "PITR is enabled; earliest restore time \(PITRWindow.formatRestoreTime(earliest: earliest)), "
             + "retention "
-            + DisplayFormat.count(window.days, "day")
+            + DisplayFormat.pluralize(window.days, "day")
     }
 
-    private static func disabledMessage(_ window: PITRWindow?) -> String {
+    private static func pitrDisabledMessage(_ window: PITRWindow?) -> String {
         guard let window else { return "PITR was already disabled" }
         return "PITR is disabled"
-            + (window.earliestNs.map { "; recovery data since \(TimeText.localTime($0)) was deleted" }
+            + (window.earliestNs.map { "; recovery data since \(LocalTimeFormat.localTime($0)) was deleted" }
                 ?? "")
     }
 
-    func delete() throws(ClusterError) {
-        let backup = try self.context.backup(self.command.positionals[0])
+    func deleteBackup() throws(ClusterError) {
+        let backup = try self.context.findBackup(self.command.positionals[0])
         guard self.context.regions.contains(backup.region) else {
             throw ClusterError(
                 "\(backup.region) was removed, and a backup can be deleted only in its "
@@ -104,7 +104,7 @@ struct BackupCommand {
                 hint: "You can still restore it with --target-region REGION."
             )
         }
-        try self.context.call(
+        try self.context.callOperation(
             "DeleteBackup",
             ["BackupArn": .string(backup.arn)],
             in: backup.region,
@@ -112,16 +112,16 @@ struct BackupCommand {
         )
         self.reporter.printText(
             "deleted \(backup.name): \(backup.table) in \(backup.region) "
-                + "as of \(BackupsView.time(backup.momentNs))"
+                + "as of \(BackupsView.formatTime(backup.momentNs))"
         )
         self.reporter.printResult(["deleted": JSONValue(encoding: backup)])
     }
 
     /// Describes each table's backups, which makes the supervisor refresh its PITR window.
-    private func refresh(_ windows: [PITRWindow]) {
+    private func refreshPITRWindows(_ windows: [PITRWindow]) {
         let stopwatch = Stopwatch()
         var silent: Set<String> = []
-        for window in windows where stopwatch.elapsed < Self.refreshTimeMax && !Interrupt.wasReceived {
+        for window in windows where stopwatch.elapsed < Self.refreshTimeMax && !InterruptSignal.wasReceived {
             let region = window.region
             guard !silent.contains(region) else { continue }
             let body: JSONValue = ["TableName": .string(window.table)]
@@ -135,13 +135,13 @@ struct BackupCommand {
         }
     }
 
-    func list() throws(ClusterError) {
-        let table = self.command.positional(0)
+    func listBackups() throws(ClusterError) {
+        let table = self.command.positional(at: 0)
         let request = BackupList.Request {
-            ($0.table, $0.region) = (table, self.command.value("--region"))
+            ($0.table, $0.region) = (table, self.command.optionValue("--region"))
         }
         let client = ControlClient(cluster: self.context.cluster)
-        self.refresh(try client.call(SupervisorAPI.backups, request).value.windows)
+        self.refreshPITRWindows(try client.call(SupervisorAPI.backups, request).value.windows)
         let reply = try client.call(SupervisorAPI.backups, request)
         let view = BackupsView(reply.value, self.reporter.style)
         let name = table ?? "TABLE"

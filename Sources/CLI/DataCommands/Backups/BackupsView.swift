@@ -31,19 +31,19 @@ public struct BackupsView {
         for window in windows {
             // The end time is from the last check, which may be stale for a failing region.
             let isStale = window.trouble != nil && window.latestNs != nil
-            let end = Self.time(window.latestNs) + (isStale ? " or later" : "")
+            let end = Self.formatTime(window.latestNs) + (isStale ? " or later" : "")
             table.addRow([
                 .plain(window.table), .plain(window.region),
-                .plain(window.earliestNs.map(PITRWindow.text) ?? "not yet"),
-                .plain(end), Self.count(window.copies),
-                Self.size(window.bytes), self.retention(window),
+                .plain(window.earliestNs.map(PITRWindow.formatRestoreTime) ?? "not yet"),
+                .plain(end), Self.countCell(window.copies),
+                Self.sizeCell(window.bytes), self.retentionCell(for: window),
             ])
         }
         return table.rendered(self.style)
     }
 
-    private func retention(_ window: PITRWindow) -> TableCell {
-        let days = DisplayFormat.count(window.days, "day")
+    private func retentionCell(for window: PITRWindow) -> TableCell {
+        let days = DisplayFormat.pluralize(window.days, "day")
         if let problem = window.trouble { return .bad(Escape.terminal(problem, max: .max)) }
         switch window.limitedBy {
         case "bytes":
@@ -63,12 +63,12 @@ public struct BackupsView {
         )
         for backup in backups {
             let expiry = backup.expiresNs.map {
-                "until " + TimeText.localTime($0).prefix(10)
+                "until " + LocalTimeFormat.localTime($0).prefix(10)
             }
             table.addRow([
                 .plain(backup.name), .plain(backup.table),
-                .plain(backup.region), .plain(Self.time(backup.momentNs)),
-                Self.count(backup.items), Self.size(backup.bytes), .dim(backup.id),
+                .plain(backup.region), .plain(Self.formatTime(backup.momentNs)),
+                Self.countCell(backup.items), Self.sizeCell(backup.bytes), .dim(backup.id),
                 backup.status == "AVAILABLE"
                     ? .plain(expiry ?? "") : .warning("creating"),
             ])
@@ -89,9 +89,9 @@ public struct BackupsView {
             table.addRow([
                 .plain(job.kind == "bulk" ? "bulk put" : job.kind),
                 .plain(job.table), .plain(job.region),
-                .plain(TimeText.localTime(start)),
+                .plain(LocalTimeFormat.localTime(start)),
                 .number(job.endedNs.map { DisplayFormat.duration($0 - min($0, start)) } ?? ""),
-                Self.outcome(job),
+                Self.outcomeCell(for: job),
             ])
         }
         let more = ended.count - Self.jobsMax
@@ -99,32 +99,32 @@ public struct BackupsView {
             + (more > 0 ? self.style.dim("\(more) earlier not shown; --json lists all") + "\n" : "")
     }
 
-    private static func outcome(_ job: BackupList.Job) -> TableCell {
+    private static func outcomeCell(for job: BackupList.Job) -> TableCell {
         guard !job.isInFlight else { return .warning(job.progressText) }
         guard job.status != "cancelled" else { return .warning("cancelled") }
         guard job.isDone else { return .bad("failed: " + job.failureText) }
         let (items, rejected) = job.counts
-        let text = "done" + (items.map { ": " + DisplayFormat.count($0, "item") } ?? "")
+        let text = "done" + (items.map { ": " + DisplayFormat.pluralize($0, "item") } ?? "")
         guard rejected > 0 else { return .good(text) }
-        let first = job.result?.list("refusals").first?["message"]?.string
+        let first = job.result?.arrayMember("refusals").first?["message"]?.string
         return .warning(
             "\(text), \(rejected) rejected"
                 + (first.map { ": " + Escape.terminal($0, max: .max) } ?? "")
         )
     }
 
-    static func time(_ nanoseconds: UInt64?) -> String {
-        nanoseconds.map { TimeText.localTime($0) } ?? "?"
+    static func formatTime(_ nanoseconds: UInt64?) -> String {
+        nanoseconds.map { LocalTimeFormat.localTime($0) } ?? "?"
     }
 
     /// `3 items, 1.2 kB`.
-    static func amount(items: Int?, bytes: UInt64?) -> String {
-        (items.map { DisplayFormat.count($0, "item") } ?? "? items") + ", " + self.size(bytes).text
+    static func formatSize(items: Int?, bytes: UInt64?) -> String {
+        (items.map { DisplayFormat.pluralize($0, "item") } ?? "? items") + ", " + self.sizeCell(bytes).text
     }
 
-    private static func count(_ count: Int?) -> TableCell { .number(count?.description ?? "?") }
+    private static func countCell(_ count: Int?) -> TableCell { .number(count?.description ?? "?") }
 
-    private static func size(_ bytes: UInt64?) -> TableCell {
+    private static func sizeCell(_ bytes: UInt64?) -> TableCell {
         .number(bytes.map(DisplayFormat.bytes) ?? "?")
     }
 }
@@ -154,7 +154,7 @@ extension BackupList.Job {
         guard let progress = self.progress, let items = progress["items"]?.int else {
             return self.status + again
         }
-        var text = DisplayFormat.count(items, "item")
+        var text = DisplayFormat.pluralize(items, "item")
         if let total = progress["total"]?.int, total > 0, let bytes = progress["bytes"]?.int {
             text += ", \(min(100, bytes * 100 / total)) %"
         } else if let part = progress["part"]?.int, let parts = progress["parts"]?.int {

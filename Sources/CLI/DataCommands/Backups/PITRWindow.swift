@@ -8,22 +8,22 @@ extension PITRWindow {
     /// Returns a table's PITR windows in the cluster's region order.
     ///
     /// They come from the supervisor, because an unavailable region still has its backups.
-    static func all(of table: String, _ context: DataCommandContext) throws(ClusterError) -> [PITRWindow] {
-        let windows = try context.backupList(table: table).windows
+    static func fetchAll(table: String, context: DataCommandContext) throws(ClusterError) -> [PITRWindow] {
+        let windows = try context.fetchBackupList(table: table).windows
         return context.regions.flatMap { region in windows.filter { $0.region == region } }
     }
 
     /// Enables or disables PITR; a nil `days` leaves the retention period to the region.
-    static func setEnabled(
+    static func setPITREnabled(
         _ isOn: Bool,
         days: Int? = nil,
         table: String,
         in region: String,
-        _ context: DataCommandContext
+        context: DataCommandContext
     ) throws(ClusterError) {
         var specification: JSONValue = ["PointInTimeRecoveryEnabled": .bool(isOn)]
         specification["RecoveryPeriodInDays"] = days.map { .integer($0) }
-        try context.call(
+        try context.callOperation(
             "UpdateContinuousBackups",
             ["TableName": .string(table), "PointInTimeRecoverySpecification": specification],
             in: region,
@@ -35,10 +35,10 @@ extension PITRWindow {
     static func waitForBaseCopy(
         of table: String,
         in region: String,
-        _ context: DataCommandContext
+        context: DataCommandContext
     ) throws(ClusterError) -> PITRWindow? {
-        try context.wait { () throws(ClusterError) -> PITRWindow? in
-            guard let window = try context.backupList(table: table, region: region).windows.first
+        try context.pollForResult { () throws(ClusterError) -> PITRWindow? in
+            guard let window = try context.fetchBackupList(table: table, region: region).windows.first
             else {
                 throw ClusterError(
                     "PITR for \(table) in \(region) was disabled while this command was waiting",
@@ -54,34 +54,34 @@ extension PITRWindow {
     }
 
     /// Formats the earliest restore time, rounded up to a millisecond so that it is valid input.
-    static func text(earliest: UInt64) -> String { TimeText.localTime(earliest + 999_999) }
+    static func formatRestoreTime(earliest: UInt64) -> String { LocalTimeFormat.localTime(earliest + 999_999) }
 
     var text: String {
-        self.earliestNs.map { "\(self.region) can restore from \(Self.text(earliest: $0))" }
+        self.earliestNs.map { "\(self.region) can restore from \(Self.formatRestoreTime(earliest: $0))" }
             ?? "\(self.region) is creating its base copy"
     }
 }
 
 extension DataCommandContext {
     /// Parses an option as a time in the past; nil if the option is absent.
-    func pastTime(option: String) throws(ClusterError) -> UInt64? {
-        guard let text = self.command.value(option) else { return nil }
-        let now = TimeText.now
-        guard let time = RestoreTimeFormat.read(text, now: now) else {
+    func parsePastTime(option: String) throws(ClusterError) -> UInt64? {
+        guard let text = self.command.optionValue(option) else { return nil }
+        let now = LocalTimeFormat.now
+        guard let time = RestoreTimeFormat.parse(text, now: now) else {
             throw ClusterError("\(option) \(text) is not a valid time", hint: RestoreTimeFormat.forms)
         }
         guard time <= now else {
             throw ClusterError(
-                "\(option) \(TimeText.localTime(time)) is in the future",
-                hint: "The local time is \(TimeText.localTime(now)). Append Z to a time for UTC."
+                "\(option) \(LocalTimeFormat.localTime(time)) is in the future",
+                hint: "The local time is \(LocalTimeFormat.localTime(now)). Append Z to a time for UTC."
             )
         }
         return time
     }
 
     /// The backup that a name, an id or an ARN stands for.
-    func backup(_ word: String, of table: String? = nil) throws(ClusterError) -> BackupList.Backup {
-        let found = try self.backupList(table: table, region: self.command.value("--region"))
+    func findBackup(_ word: String, of table: String? = nil) throws(ClusterError) -> BackupList.Backup {
+        let found = try self.fetchBackupList(table: table, region: self.command.optionValue("--region"))
             .backups.filter {
                 [$0.name, $0.arn, $0.id].contains(word)
             }
@@ -94,7 +94,7 @@ extension DataCommandContext {
         }
         let choices = found.suffix(10).map {
             "\n    \($0.id)  \($0.table) in \($0.region), "
-                + BackupsView.time($0.momentNs)
+                + BackupsView.formatTime($0.momentNs)
         }
         throw ClusterError(
             "\(found.count) backups are called \(word)",

@@ -12,43 +12,43 @@ struct RestoreCommand {
     private var reporter: CommandReporter { self.context.reporter }
 
     func run() throws(ClusterError) {
-        try self.context.check(
-            regions: self.command.values("--target-region") + self.command.values("--replica")
+        try self.context.checkRegionsExist(
+            self.command.optionValues("--target-region") + self.command.optionValues("--replica")
         )
         let point = try RestorePoint(self.context)
-        let region = self.command.value("--target-region") ?? point.region
+        let region = self.command.optionValue("--target-region") ?? point.region
         let others = self.context.regions.filter { $0 != region }
-        guard self.context.isServing(region) else {
+        guard self.context.isRegionAvailable(region) else {
             let state = self.context.regions.contains(region) ? "is unavailable" : "was removed"
             throw ClusterError(
                 "\(region) \(state), so no table can be created there",
                 hint: "Its backups are safe; restore them elsewhere: --target-region REGION"
             )
         }
-        let source = try? self.context.table(point.table, among: [region] + others)
-        if source == nil, self.command.has("--with-replicas") {
+        let source = try? self.context.findTable(point.table, among: [region] + others)
+        if source == nil, self.command.hasOption("--with-replicas") {
             throw ClusterError(
                 "cannot determine the replica regions of \(point.table)",
                 hint: "Specify them: --replica REGION --replica REGION"
             )
         }
         let wanted =
-            self.command.values("--replica")
-            + (self.command.has("--with-replicas") ? source?.regions ?? [] : [])
+            self.command.optionValues("--replica")
+            + (self.command.hasOption("--with-replicas") ? source?.regions ?? [] : [])
         let replicas = others.filter(wanted.contains)
-        let name = try self.freeTableName(for: point.table, in: [region] + replicas)
+        let name = try self.findUnusedTableName(for: point.table, in: [region] + replicas)
 
         self.reporter.printText("restoring \(point.text)")
         let stopwatch = Stopwatch()
-        let arn = try self.begin(point, as: name, in: region)
+        let arn = try self.startRestore(point, as: name, in: region)
         let job = try self.context.awaitJobSuccess(arn, activity: "restoring \(name)")
         let result = job.result ?? .null
         // The latest restorable time of an unavailable region may be long ago.
-        let reached = point.restoreTime == nil ? " as of " + BackupsView.time(job.momentNs) : ""
-        let amount = BackupsView.amount(items: result["items"]?.int, bytes: result["bytes"]?.uint64)
+        let reached = point.restoreTime == nil ? " as of " + BackupsView.formatTime(job.momentNs) : ""
+        let amount = BackupsView.formatSize(items: result["items"]?.int, bytes: result["bytes"]?.uint64)
         self.reporter.printText(
             "\(self.reporter.style.bold(name)) in \(region): \(amount)\(reached), "
-                + stopwatch.text(result["items"]?.int ?? 0)
+                + stopwatch.formatElapsed(itemCount: result["items"]?.int ?? 0)
         )
         var json: JSONValue = [
             "table": .string(name), "region": .string(region), "sourceTable": .string(point.table),
@@ -56,26 +56,26 @@ struct RestoreCommand {
             "items": result["items"] ?? .null, "bytes": result["bytes"] ?? .null,
             "elapsedMs": stopwatch.milliseconds,
         ]
-        json["item"] = self.showConflictItem(of: point, in: name, region)
+        json["item"] = self.showConflictItem(of: point, table: name, region: region)
         json["replicas"] = .array(try self.addReplicas(replicas, to: name, in: region))
         let left = UnrestoredSettings(point, source, self.context, name: name, regions: [region] + replicas)
         json["notRestored"] = left.json
-        self.reporter.printText(left.text(self.reporter.style))
-        self.reporter.printText("to query it: " + self.context.selectCommand(for: name, in: region))
+        self.reporter.printText(left.render(self.reporter.style))
+        self.reporter.printText("to query it: " + self.context.sqlSelectCommand(for: name, in: region))
         self.reporter.printResult(json)
     }
 
     /// Returns a table name that is unused in all of the regions.
-    private func freeTableName(for source: String, in regions: [String]) throws(ClusterError) -> String {
+    private func findUnusedTableName(for source: String, in regions: [String]) throws(ClusterError) -> String {
         for count in 1... {
             let name =
-                self.command.value("--name")
+                self.command.optionValue("--name")
                 ?? source.prefix(240) + "-restored" + (count > 1 ? "-\(count)" : "")
             let taken = try regions.map { region throws(ClusterError) in
-                try self.context.describe(name, in: region)?.region
+                try self.context.describeTable(name, in: region)?.region
             }
             guard let region = taken.compactMap({ $0 }).first else { return name }
-            guard !self.command.has("--name") else {
+            guard !self.command.hasOption("--name") else {
                 throw ClusterError(
                     "table \(name) already exists in \(region)",
                     hint: "A restore creates a new table, as on AWS. Choose another name."
@@ -86,7 +86,7 @@ struct RestoreCommand {
     }
 
     /// Starts the restore and returns the new table's ARN.
-    private func begin(
+    private func startRestore(
         _ point: RestorePoint,
         as name: String,
         in region: String
@@ -97,14 +97,14 @@ struct RestoreCommand {
             request["BackupArn"] = .string(backup.arn)
         } else {
             request["SourceTableArn"] = .string(
-                "arn:aws:dynamodb:\(point.region):\(OwnAccount.id):table/\(point.table)"
+                "arn:aws:dynamodb:\(point.region):\(EmulatedAccount.id):table/\(point.table)"
             )
-            request["RestoreDateTime"] = point.restoreTime.map { .number(RestoreTimeFormat.seconds($0)) }
+            request["RestoreDateTime"] = point.restoreTime.map { .number(RestoreTimeFormat.formatEpochSeconds($0)) }
             request["UseLatestRestorableTime"] = point.restoreTime == nil ? true : nil
         }
-        try Interrupt.check()
+        try InterruptSignal.throwIfReceived()
         let see = "See \(self.context.commandLine("backups"))"
-        let response = try self.context.call(
+        let response = try self.context.callOperation(
             point.backup == nil ? "RestoreTableToPointInTime" : "RestoreTableFromBackup",
             request,
             in: region,
@@ -114,11 +114,11 @@ struct RestoreCommand {
                     + "use another region: --target-region",
             ]
         )
-        return response["TableDescription"]?.text("TableArn") ?? ""
+        return response["TableDescription"]?.stringMember("TableArn") ?? ""
     }
 
     /// Shows the conflict's item in the restored table, so the user can verify the restore time.
-    private func showConflictItem(of point: RestorePoint, in name: String, _ region: String) -> JSONValue? {
+    private func showConflictItem(of point: RestorePoint, table name: String, region: String) -> JSONValue? {
         guard let conflict = point.conflict, conflict.table == point.table else { return nil }
         let key = conflict.key
         let request: JSONValue = ["TableName": .string(name), "Key": key, "ConsistentRead": true]
@@ -128,9 +128,9 @@ struct RestoreCommand {
         let item = response["Item"]
         let names = conflict.differences.map(\.attribute)
         let values = names.filter { key[$0] == nil }.prefix(6).map { name in
-            item?[name].map { "\(name)=\(KeyText.value($0))" } ?? "no \(name)"
+            item?[name].map { "\(name)=\(AttributeFormatter.formatValue($0))" } ?? "no \(name)"
         }
-        var text = "  \(KeyText.key(key)) " + (item == nil ? "did not exist yet" : "existed")
+        var text = "  \(AttributeFormatter.formatKey(key)) " + (item == nil ? "did not exist yet" : "existed")
         if item != nil, !values.isEmpty { text += ", with " + values.joined(separator: " ") }
         self.reporter.printText(Escape.terminal(text, max: .max))
         if item != nil, item == conflict.winner.item || item == conflict.loser.item {
@@ -154,9 +154,9 @@ struct RestoreCommand {
             do throws(ClusterError) {
                 try self.addReplica(replica, to: name, in: region)
             } catch {
-                let begun = (try? self.context.describe(name, in: region))?.regions ?? []
+                let begun = (try? self.context.describeTable(name, in: region))?.regions ?? []
                 let later = replicas[index...].filter { !begun.contains($0) }.map {
-                    "\n    " + UnrestoredSettings.addReplicaCommand($0, of: name, in: region, self.context)
+                    "\n    " + UnrestoredSettings.addReplicaCommand($0, of: name, in: region, context: self.context)
                 }
                 throw ClusterError(
                     "\(name) is restored, but its replica in \(replica) is not ready: "
@@ -165,7 +165,7 @@ struct RestoreCommand {
                         + (later.isEmpty ? "" : "; not started:" + later.joined())
                 )
             }
-            self.reporter.printText("  its replica in \(replica) is active, \(stopwatch.text())")
+            self.reporter.printText("  its replica in \(replica) is active, \(stopwatch.formatElapsed())")
             added.append(["region": .string(replica), "elapsedMs": stopwatch.milliseconds])
         }
         return added
@@ -173,25 +173,25 @@ struct RestoreCommand {
 
     private func addReplica(_ replica: String, to name: String, in region: String) throws(ClusterError) {
         let stopwatch = Stopwatch()
-        let table = try self.context.describe(name, in: region)?.json
-        try self.context.call(
+        let table = try self.context.describeTable(name, in: region)?.json
+        try self.context.callOperation(
             "UpdateTable",
             [
                 "TableName": .string(name),
-                "ReplicaUpdates": [ReplicaCreation.action(in: replica, of: table)],
+                "ReplicaUpdates": [ReplicaCreation.makeCreateAction(in: replica, of: table)],
             ],
             in: region
         )
-        let isActive = try self.context.wait { () throws(ClusterError) -> Bool? in
-            self.reporter.showProgress("backfilling its replica in \(replica), \(stopwatch.text())")
-            guard let home = try self.context.describe(name, in: region)?.json else {
+        let isActive = try self.context.pollForResult { () throws(ClusterError) -> Bool? in
+            self.reporter.showProgress("backfilling its replica in \(replica), \(stopwatch.formatElapsed())")
+            guard let home = try self.context.describeTable(name, in: region)?.json else {
                 throw ClusterError("the table was deleted", hint: "")
             }
             let states = [
-                home.text("TableStatus"),
-                home.list("Replicas").first { $0.text("RegionName") == replica }?
-                    .text("ReplicaStatus"),
-                try self.context.describe(name, in: replica)?.json.text("TableStatus"),
+                home.stringMember("TableStatus"),
+                home.arrayMember("Replicas").first { $0.stringMember("RegionName") == replica }?
+                    .stringMember("ReplicaStatus"),
+                try self.context.describeTable(name, in: replica)?.json.stringMember("TableStatus"),
             ]
             return states.allSatisfy { $0 == "ACTIVE" } ? true : nil
         }

@@ -14,36 +14,36 @@ struct RestorePoint {
     init(_ context: DataCommandContext) throws(ClusterError) {
         let command = context.command
         let options = ["--to", "--before-conflict", "--from"]
-        guard options.count(where: command.has) == 1 else {
+        guard options.count(where: command.hasOption) == 1 else {
             throw ClusterError(
                 "restore takes one of --to TIME, --before-conflict ID and --from BACKUP",
                 hint: "List the backups: \(context.commandLine("backups"))"
             )
         }
-        if let word = command.value("--from") {
-            let backup = try context.backup(word, of: command.positional(0))
+        if let word = command.optionValue("--from") {
+            let backup = try context.findBackup(word, of: command.positional(at: 0))
             (self.table, self.region) = (backup.table, backup.region)
             (self.restoreTime, self.backup) = (backup.momentNs, backup)
-        } else if let id = command.value("--before-conflict") {
+        } else if let id = command.optionValue("--before-conflict") {
             let conflict = try ControlClient(cluster: context.cluster)
                 .call(SupervisorAPI.conflict, .init { $0.id = id }).value
             // The user may restore a different table to the same time.
-            self.table = command.positional(0) ?? conflict.table
+            self.table = command.positional(at: 0) ?? conflict.table
             let times = ConflictRestoreTimes(conflict)
-            self.region = try Self.chooseRegion(for: self.table, preferring: times.regions, context, times.restoreTime)
+            self.region = try Self.chooseRegion(for: self.table, preferring: times.regions, context: context, restoreTime: times.restoreTime)
             (self.restoreTime, self.conflict) = (times.restoreTime(in: self.region), conflict)
         } else {
-            guard let table = command.positional(0), let restoreTime = try context.pastTime(option: "--to") else {
+            guard let table = command.positional(at: 0), let restoreTime = try context.parsePastTime(option: "--to") else {
                 throw ClusterError(
                     "--to needs a table",
                     hint: "Usage: atoll backup restore TABLE --to TIME"
                 )
             }
             self.table = table
-            self.region = try Self.chooseRegion(for: table, preferring: command.values("--target-region"), context) { _ in
+            self.region = try Self.chooseRegion(for: table, preferring: command.optionValues("--target-region"), context: context) { _ in
                 restoreTime
             }
-            self.restoreTime = ["now", "latest"].contains(command.value("--to")) ? nil : restoreTime
+            self.restoreTime = ["now", "latest"].contains(command.optionValue("--to")) ? nil : restoreTime
         }
     }
 
@@ -52,11 +52,11 @@ struct RestorePoint {
     static func chooseRegion(
         for table: String,
         preferring preferred: [String],
-        _ context: DataCommandContext,
-        _ restoreTime: (String) -> UInt64
+        context: DataCommandContext,
+        restoreTime: (String) -> UInt64
     ) throws(ClusterError) -> String {
-        let windows = try PITRWindow.all(of: table, context)
-        let requested = context.command.value("--region")
+        let windows = try PITRWindow.fetchAll(table: table, context: context)
+        let requested = context.command.optionValue("--region")
         let regions = requested.map { [$0] } ?? preferred + context.regions
         let candidates = regions.flatMap { region in windows.filter { $0.region == region } }
         var able: [String] = []
@@ -64,24 +64,24 @@ struct RestorePoint {
             if !able.contains(window.region) { able.append(window.region) }
         }
         if let first = able.first {
-            return able.count == 1 ? first : able.first(where: context.isServing) ?? first
+            return able.count == 1 ? first : able.first(where: context.isRegionAvailable) ?? first
         }
         var options = windows.map(\.text)
-        if let backup = try context.backupList(table: table).backups.last {
+        if let backup = try context.fetchBackupList(table: table).backups.last {
             options.append(
-                "its latest backup is from \(BackupsView.time(backup.momentNs)): "
+                "its latest backup is from \(BackupsView.formatTime(backup.momentNs)): "
                     + context.commandLine("backup", "restore", "--from", backup.id)
             )
         }
         let hint = "Available: " + options.joined(separator: "; ")
         if let window = candidates.first {
-            let time = TimeText.localTime(restoreTime(window.region))
+            let time = LocalTimeFormat.localTime(restoreTime(window.region))
             throw ClusterError(
                 "\(time) is before the earliest restore time of \(table)",
                 hint: hint
             )
         }
-        if options.isEmpty { _ = try context.table(table) }
+        if options.isEmpty { _ = try context.findTable(table) }
         throw ClusterError(
             "point-in-time recovery (PITR) is not enabled for \(table)"
                 + (requested.map { " in \($0)" } ?? ""),
@@ -93,7 +93,7 @@ struct RestorePoint {
     }
 
     var text: String {
-        let time = self.restoreTime.map { TimeText.localTime($0) } ?? "the latest restorable time"
+        let time = self.restoreTime.map { LocalTimeFormat.localTime($0) } ?? "the latest restorable time"
         return "\(self.table) in \(self.region) as of \(time)"
             + (self.backup.map { " (\($0.name))" } ?? "")
             + (self.conflict.map { ", before both writes of \($0.id)" } ?? "")

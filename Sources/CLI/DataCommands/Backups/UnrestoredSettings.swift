@@ -22,17 +22,17 @@ struct UnrestoredSettings {
         name: String,
         regions: [String]
     ) {
-        func aws(_ operation: String, _ rest: String) -> String {
-            Self.awsCommand(operation, table: name, region: regions[0], context) + " " + rest
+        func makeAWSCommand(_ operation: String, _ rest: String) -> String {
+            Self.awsCommand(operation, table: name, region: regions[0], context: context) + " " + rest
         }
-        func query(_ operation: String, _ body: JSONValue) -> JSONValue? {
+        func querySourceTable(_ operation: String, _ body: JSONValue) -> JSONValue? {
             source.flatMap { try? context.send(operation, body, in: $0.region).get() }
         }
         for region in source?.regions ?? [] where !regions.contains(region) {
-            let remedy = Self.addReplicaCommand(region, of: name, in: regions[0], context)
+            let remedy = Self.addReplicaCommand(region, of: name, in: regions[0], context: context)
             self.rows.append(("its replica in \(region)", remedy))
         }
-        if point.backup == nil || (try? PITRWindow.all(of: point.table, context).isEmpty) == false {
+        if point.backup == nil || (try? PITRWindow.fetchAll(table: point.table, context: context).isEmpty) == false {
             self.rows.append(("continuous backups", context.commandLine("backup", "on", name)))
         }
         // A global table has a stream anyway, for replication.
@@ -40,34 +40,34 @@ struct UnrestoredSettings {
             source?.regions.count == 1, regions.count == 1
         {
             let stream = "--stream-specification StreamEnabled=true,StreamViewType=\(view)"
-            self.rows.append(("its stream", aws("update-table", stream)))
+            self.rows.append(("its stream", makeAWSCommand("update-table", stream)))
         }
-        let expiry = query("DescribeTimeToLive", ["TableName": .string(point.table)])
+        let expiry = querySourceTable("DescribeTimeToLive", ["TableName": .string(point.table)])
         if let attribute = expiry?["TimeToLiveDescription"]?["AttributeName"]?.string {
             let specification = Escape.shell("Enabled=true,AttributeName=" + attribute)
-            let remedy = aws("update-time-to-live", "--time-to-live-specification " + specification)
+            let remedy = makeAWSCommand("update-time-to-live", "--time-to-live-specification " + specification)
             self.rows.append(("its time to live", remedy))
         }
         if source?.json["DeletionProtectionEnabled"]?.bool == true {
-            let remedy = aws("update-table", "--deletion-protection-enabled")
+            let remedy = makeAWSCommand("update-table", "--deletion-protection-enabled")
             self.rows.append(("deletion protection", remedy))
         }
-        let tags = query("ListTagsOfResource", ["ResourceArn": source?.json["TableArn"] ?? .null])
-        if let keys = tags?.list("Tags").map({ $0.text("Key") }), !keys.isEmpty {
+        let tags = querySourceTable("ListTagsOfResource", ["ResourceArn": source?.json["TableArn"] ?? .null])
+        if let keys = tags?.arrayMember("Tags").map({ $0.stringMember("Key") }), !keys.isEmpty {
             self.rows.append(("its tags", Escape.terminal(keys.joined(separator: ", "), max: .max)))
         }
         let unknown = source == nil ? "replicas, stream, TTL, tags, " : ""
         self.rows.append(("if configured", unknown + Self.unchecked))
     }
 
-    static func addReplicaCommand(_ other: String, of name: String, in region: String, _ context: DataCommandContext)
+    static func addReplicaCommand(_ other: String, of name: String, in region: String, context: DataCommandContext)
         -> String
     {
-        self.awsCommand("update-table", table: name, region: region, context)
+        self.awsCommand("update-table", table: name, region: region, context: context)
             + " --replica-updates 'Create={RegionName=\(other)}'"
     }
 
-    private static func awsCommand(_ operation: String, table name: String, region: String, _ context: DataCommandContext)
+    private static func awsCommand(_ operation: String, table name: String, region: String, context: DataCommandContext)
         -> String
     {
         // Include the endpoint, so that a copied command never reaches AWS.
@@ -79,7 +79,7 @@ struct UnrestoredSettings {
         .array(self.rows.dropLast().map { ["what": .string($0.what), "how": .string($0.remedy)] })
     }
 
-    func text(_ style: TextStyle) -> String {
+    func render(_ style: TextStyle) -> String {
         var table = ReportTable(indent: 2)
         for row in self.rows {
             table.addRow([.plain(Self.titles[row.what] ?? row.what), .dim(row.remedy)])

@@ -12,16 +12,16 @@ public struct CSVWriter {
     /// The warning about formulas that were written unescaped, if there were any.
     public var warning: String? {
         guard self.formulas > 0 else { return nil }
-        return "a spreadsheet would evaluate \(DisplayFormat.count(self.formulas, "value")), such as "
+        return "a spreadsheet would evaluate \(DisplayFormat.pluralize(self.formulas, "value")), such as "
             + "\(self.firstFormula); to keep them as text: --escape-formulas"
     }
 
     /// Returns one line; lists and maps are written as JSON.
-    public mutating func record(_ values: [JSONValue]) -> [UInt8] {
+    public mutating func encodeRecord(_ values: [JSONValue]) -> [UInt8] {
         let quote = UInt8(ascii: "\"")
         let fields = values.map { value -> [UInt8] in
             let text =
-                value == .null ? [] : value.string.map { self.handlingFormula($0) } ?? value.serialized()
+                value == .null ? [] : value.string.map { self.escapeOrCountFormula($0) } ?? value.serialized()
             // An import may trim spaces outside quotes.
             guard
                 text.contains(where: { $0 == quote || $0 == .comma || $0 < 0x20 })
@@ -35,7 +35,7 @@ public struct CSVWriter {
         ]
     }
 
-    private mutating func handlingFormula(_ string: String) -> [UInt8] {
+    private mutating func escapeOrCountFormula(_ string: String) -> [UInt8] {
         let text = Array(string.utf8)
         let isFormula = CSVValue.isFormula(text[...])
         if self.escapesFormulas {

@@ -20,35 +20,35 @@ struct ExportCommand {
 
     init(_ context: DataCommandContext) throws(ClusterError) {
         self.context = context
-        let endings = (context.command.positional(1) ?? "").split(separator: ".").suffix(2)
+        let endings = (context.command.positional(at: 1) ?? "").split(separator: ".").suffix(2)
         let word =
-            context.command.value("--format") ?? ["csv", "ion"].first { endings.contains($0[...]) }
+            context.command.optionValue("--format") ?? ["csv", "ion"].first { endings.contains($0[...]) }
         guard let format = ExportFile.Format(rawValue: word ?? "dynamodb-json") else {
             let known = ExportFile.Format.allCases.map(\.rawValue).joined(separator: ", ")
             throw ClusterError("there is no format \(word ?? "")", hint: "Formats are \(known).")
         }
-        guard format == .csv || !context.command.has("--escape-formulas") else {
+        guard format == .csv || !context.command.hasOption("--escape-formulas") else {
             throw ClusterError("--escape-formulas applies only to CSV", hint: "Add --format csv")
         }
         self.format = format
         let ending = format == .csv || format == .ion ? format.rawValue : "jsonl"
-        self.path = context.command.positional(1) ?? "\(context.command.positionals[0]).\(ending)"
+        self.path = context.command.positional(at: 1) ?? "\(context.command.positionals[0]).\(ending)"
         context.reporter.usesStandardError = self.path == "-"
     }
 
     func run() throws(ClusterError) {
-        var request = try self.request()
-        let table = try self.table()
+        var request = try self.makeExportRequest()
+        let table = try self.findSourceTable()
         request["TableArn"] = table.json["TableArn"]
-        let destination = try self.destination()
-        let hasPITR = try PITRWindow.all(of: table.name, self.context).contains {
+        let destination = try self.openDestination()
+        let hasPITR = try PITRWindow.fetchAll(table: table.name, context: self.context).contains {
             $0.region == table.region
         }
         var json: JSONValue = ["table": .string(table.name), "region": .string(table.region)]
         var staging: BucketStagingArea?
-        defer { staging?.remove() }
+        defer { staging?.removeAllObjects() }
         if case .bucket(let name, let prefix) = destination {
-            let location = try BucketStagingArea.ensureExists(bucket: name, self.context)
+            let location = try BucketStagingArea.ensureExists(bucket: name, context: self.context)
             request["S3Bucket"] = .string(name)
             request["S3Prefix"] = prefix.isEmpty ? nil : .string(prefix)
             json["bucket"] = .string(location)
@@ -57,19 +57,19 @@ struct ExportCommand {
             request["S3Bucket"] = .string(BucketStagingArea.bucket)
             request["S3Prefix"] = staging.map { .string($0.folder) }
         }
-        let job = try self.export(table, request, hasPITR: hasPITR, isStaged: staging != nil)
-        let manifest = job.result?.text("ExportManifest") ?? ""
+        let job = try self.runExportJob(for: table, request: request, hasPITR: hasPITR, isStaged: staging != nil)
+        let manifest = job.result?.stringMember("ExportManifest") ?? ""
         let key = ImportMapping(described: table.json).key.map(\.text)
         var (location, bytes) = (self.path, job.result?["bytes"]?.int ?? 0)
         switch destination {
         case .bucket:
-            location = json.text("bucket") + "/" + Files.directory(of: manifest)
+            location = json.stringMember("bucket") + "/" + Files.parentDirectory(of: manifest)
         case .folder(let folder):
-            try staging?.copy(into: folder)
-            location = folder + Files.directory(of: manifest).dropFirst(staging?.folder.count ?? 0)
+            try staging?.downloadAll(to: folder)
+            location = folder + Files.parentDirectory(of: manifest).dropFirst(staging?.folder.count ?? 0)
         case .file(let file):
-            guard let data = try staging?.data() else { preconditionFailure("a file is staged") }
-            try file.fill(from: data, self.format, key: key) {
+            guard let data = try staging?.concatenateDataFiles() else { preconditionFailure("a file is staged") }
+            try file.writeItems(from: data, format: self.format, key: key) {
                 self.reporter.showProgress("writing \(self.path): \(DisplayFormat.bytes(UInt64(file.bytes)))")
             }
             bytes = file.bytes
@@ -78,17 +78,17 @@ struct ExportCommand {
                 json["warnings"] = [.string(warning)]
             }
         }
-        self.report(json, job, location: location, bytes: bytes, key: key)
+        self.printSummary(json, job: job, location: location, bytes: bytes, key: key)
     }
 
-    private func request() throws(ClusterError) -> JSONValue {
+    private func makeExportRequest() throws(ClusterError) -> JSONValue {
         var request: JSONValue = ["ExportFormat": self.format == .ion ? "ION" : "DYNAMODB_JSON"]
-        request["FilterSpecification"] = try ExportFilterBuilder.specification(
-            where: self.command.value("--where"),
-            select: self.command.value("--select")
+        request["FilterSpecification"] = try ExportFilterBuilder.makeSpecification(
+            where: self.command.optionValue("--where"),
+            select: self.command.optionValue("--select")
         )
-        let end = try self.context.pastTime(option: "--at").map { JSONValue.number(RestoreTimeFormat.seconds($0)) }
-        guard let start = try self.context.pastTime(option: "--since") else {
+        let end = try self.context.parsePastTime(option: "--at").map { JSONValue.number(RestoreTimeFormat.formatEpochSeconds($0)) }
+        guard let start = try self.context.parsePastTime(option: "--since") else {
             request["ExportTime"] = end
             return request
         }
@@ -99,7 +99,7 @@ struct ExportCommand {
             )
         }
         var period: JSONValue = [
-            "ExportFromTime": .number(RestoreTimeFormat.seconds(start)),
+            "ExportFromTime": .number(RestoreTimeFormat.formatEpochSeconds(start)),
             "ExportViewType": "NEW_AND_OLD_IMAGES",
         ]
         period["ExportToTime"] = end
@@ -109,21 +109,21 @@ struct ExportCommand {
     }
 
     /// Returns the table, from a region whose PITR window covers any requested past time.
-    private func table() throws(ClusterError) -> DataCommandContext.Table {
+    private func findSourceTable() throws(ClusterError) -> DataCommandContext.Table {
         let name = self.command.positionals[0]
-        guard let time = try self.context.pastTime(option: self.command.has("--since") ? "--since" : "--at")
+        guard let time = try self.context.parsePastTime(option: self.command.hasOption("--since") ? "--since" : "--at")
         else {
-            return try self.context.table(name)
+            return try self.context.findTable(name)
         }
-        let region = try RestorePoint.chooseRegion(for: name, preferring: [], self.context) { _ in time }
-        return try self.context.table(name, among: [region])
+        let region = try RestorePoint.chooseRegion(for: name, preferring: [], context: self.context) { _ in time }
+        return try self.context.findTable(name, among: [region])
     }
 
-    private func destination() throws(ClusterError) -> Destination {
+    private func openDestination() throws(ClusterError) -> Destination {
         let isBucket = self.path.hasPrefix("s3://")
         guard isBucket || self.path.last == "/" || Files.isDirectory(self.path) else {
             let (force, escape) = (
-                self.command.has("--force"), self.command.has("--escape-formulas")
+                self.command.hasOption("--force"), self.command.hasOption("--escape-formulas")
             )
             return .file(try ExportFile(self.path, mayReplace: force, escapesFormulas: escape))
         }
@@ -142,14 +142,14 @@ struct ExportCommand {
     }
 
     /// Runs the export, temporarily enabling PITR if needed, because DynamoDB requires it.
-    private func export(
-        _ table: DataCommandContext.Table,
-        _ request: JSONValue,
+    private func runExportJob(
+        for table: DataCommandContext.Table,
+        request: JSONValue,
         hasPITR: Bool,
         isStaged: Bool
     ) throws(ClusterError) -> BackupList.Job {
         defer {
-            if !hasPITR, (try? PITRWindow.setEnabled(false, table: table.name, in: table.region, self.context)) == nil {
+            if !hasPITR, (try? PITRWindow.setPITREnabled(false, table: table.name, in: table.region, context: self.context)) == nil {
                 let line = self.context.commandLine("backup", "off", table.name, "--region", table.region)
                 self.reporter.printError(ClusterError("PITR may still be enabled", hint: line))
             }
@@ -158,12 +158,12 @@ struct ExportCommand {
             self.reporter.printText(
                 "an export requires PITR; enabling it for \(table.name) until the export ends"
             )
-            try PITRWindow.setEnabled(true, table: table.name, in: table.region, self.context)
+            try PITRWindow.setPITREnabled(true, table: table.name, in: table.region, context: self.context)
         }
-        _ = try PITRWindow.waitForBaseCopy(of: table.name, in: table.region, self.context)
-        try Interrupt.check()
+        _ = try PITRWindow.waitForBaseCopy(of: table.name, in: table.region, context: self.context)
+        try InterruptSignal.throwIfReceived()
         let filter = request["FilterSpecification"]?.members?.compactMap(\.value.string) ?? []
-        let response = try self.context.call(
+        let response = try self.context.callOperation(
             "ExportTableToPointInTime",
             request,
             in: table.region,
@@ -176,40 +176,40 @@ struct ExportCommand {
                     + "shortest period that --since accepts.",
             ]
         )
-        let arn = response["ExportDescription"]?.text("ExportArn") ?? ""
+        let arn = response["ExportDescription"]?.stringMember("ExportArn") ?? ""
         do {
             return try self.context.awaitJobSuccess(arn, activity: "exporting \(table.name)")
         } catch {
-            guard Interrupt.wasReceived, isStaged else { throw error }
+            guard InterruptSignal.wasReceived, isStaged else { throw error }
             throw ClusterError("interrupted", hint: "Nothing was written to \(self.path).")
         }
     }
 
-    private func report(
+    private func printSummary(
         _ json: JSONValue,
-        _ job: BackupList.Job,
+        job: BackupList.Job,
         location: String,
         bytes: Int,
         key: [String]
     ) {
         let items = job.counts.items ?? 0
-        let noun = self.command.has("--since") ? "changed item" : "item"
+        let noun = self.command.hasOption("--since") ? "changed item" : "item"
         self.reporter.printText(
             "\(self.reporter.style.bold(location == "-" ? "exported" : location)): "
-                + "\(DisplayFormat.count(items, noun)) of \(json.text("table")) "
-                + "in \(json.text("region")) as of \(BackupsView.time(job.momentNs)), "
-                + "\(DisplayFormat.bytes(UInt64(bytes))), " + self.stopwatch.text(items)
+                + "\(DisplayFormat.pluralize(items, noun)) of \(json.stringMember("table")) "
+                + "in \(json.stringMember("region")) as of \(BackupsView.formatTime(job.momentNs)), "
+                + "\(DisplayFormat.bytes(UInt64(bytes))), " + self.stopwatch.formatElapsed(itemCount: items)
         )
-        let isFullExport = self.format == .dynamoDBJSON && !self.command.has("--since")
-        if isFullExport, !self.command.has("--select"), Files.exists(location) {
-            let (keys, name) = (key.joined(separator: ","), json.text("table") + "-copy")
+        let isFullExport = self.format == .dynamoDBJSON && !self.command.hasOption("--since")
+        if isFullExport, !self.command.hasOption("--select"), Files.exists(location) {
+            let (keys, name) = (key.joined(separator: ","), json.stringMember("table") + "-copy")
             self.reporter.printText(
                 "  to import it: "
                     + self.context.commandLine("table", "import", location, "--key", keys, "--name", name)
             )
         }
         self.reporter.printResult(
-            json.adding([
+            json.addingMembers([
                 "path": .string(location), "format": .string(self.format.rawValue),
                 "exportArn": .string(job.arn), "momentNs": JSONValue(encoding: job.momentNs),
                 "items": .integer(items), "bytes": .integer(bytes),

@@ -47,7 +47,7 @@ final class ExportFile {
             path == "-"
             ? dup(STDOUT_FILENO)
             : open(self.temporary ?? path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o644)
-        guard self.file >= 0 else { throw ImportInput.failure("write", path) }
+        guard self.file >= 0 else { throw ImportInput.fileError(operation: "write", path: path) }
     }
 
     deinit {
@@ -58,33 +58,33 @@ final class ExportFile {
     /// Converts the export's data files into this file, calling `progress` periodically.
     ///
     /// The `key` columns come first in CSV. Throws on a write error or after Ctrl-C.
-    func fill(
+    func writeItems(
         from data: ImportInput,
-        _ format: Format,
+        format: Format,
         key: [String],
-        _ progress: () -> Void
+        progress: () -> Void
     ) throws(ClusterError) {
         if format.isNative {
             let stream = InputStream(data)
-            while let piece = try stream.next() { try self.write(piece, progress) }
+            while let piece = try stream.next() { try self.write(piece, progress: progress) }
         } else {
             let source = JSONSource(exported: data)
-            let columns = format == .csv ? try Self.columns(of: source, key: key) : []
+            let columns = format == .csv ? try Self.collectColumnNames(of: source, key: key) : []
             if format == .csv {
-                try self.write(self.csv.record(columns.map { .string($0) }), progress)
+                try self.write(self.csv.encodeRecord(columns.map { .string($0) }), progress: progress)
             }
             try Self.forEachItem(of: source) { cells throws(ClusterError) in
                 let item = JSONValue.object(cells.map { .init($0.name, $0.value.plain) })
                 let line =
                     format == .csv
-                    ? self.csv.record(columns.map { item[$0] ?? .null })
+                    ? self.csv.encodeRecord(columns.map { item[$0] ?? .null })
                     : item.serialized() + [0x0A]
-                try self.write(line, progress)
+                try self.write(line, progress: progress)
             }
         }
         try self.flush(isLast: true)
         if let temporary = self.temporary, rename(temporary, self.path) != 0 {
-            throw ImportInput.failure("write", self.path)
+            throw ImportInput.fileError(operation: "write", path: self.path)
         }
     }
 
@@ -92,7 +92,7 @@ final class ExportFile {
         of source: JSONSource,
         _ take: (Row.Cells) throws(ClusterError) -> Void
     ) throws(ClusterError) {
-        try source.read { row throws(ClusterError) in
+        try source.forEachRow { row throws(ClusterError) in
             let cells = try row.cells.mapError {
                 ClusterError("the export is damaged: \($0.reason)", hint: $0.found)
             }.get()
@@ -101,7 +101,7 @@ final class ExportFile {
         }
     }
 
-    private static func columns(of source: JSONSource, key: [String]) throws(ClusterError)
+    private static func collectColumnNames(of source: JSONSource, key: [String]) throws(ClusterError)
         -> [String]
     {
         var names: Set<String> = []
@@ -117,7 +117,7 @@ final class ExportFile {
         return names.isEmpty ? key : key.filter(names.contains) + names.subtracting(key).sorted()
     }
 
-    private func write(_ bytes: [UInt8], _ progress: () -> Void) throws(ClusterError) {
+    private func write(_ bytes: [UInt8], progress: () -> Void) throws(ClusterError) {
         self.buffer += bytes
         guard self.buffer.count >= 1 << 16 else { return }
         try self.flush(isLast: false)
@@ -130,7 +130,7 @@ final class ExportFile {
         self.buffer.removeAll(keepingCapacity: true)
         self.bytes += bytes.count
         guard Files.write(bytes, to: self.file) else {
-            throw errno == EPIPE ? ClusterError("", hint: "") : ImportInput.failure("write", self.path)
+            throw errno == EPIPE ? ClusterError("", hint: "") : ImportInput.fileError(operation: "write", path: self.path)
         }
     }
 }

@@ -15,20 +15,20 @@ public struct ExportFilterBuilder {
     private var values: [JSONValue.Member] = []
 
     /// Returns the specification; nil without a filter or a projection.
-    public static func specification(
+    public static func makeSpecification(
         where condition: String?,
         select: String?
     ) throws(ClusterError) -> JSONValue? {
         guard condition != nil || select != nil else { return nil }
         var (filter, json) = (ExportFilterBuilder(), [:] as JSONValue)
-        if let condition { json["FilterExpression"] = .string(try filter.expression(condition)) }
-        if let select { json["ProjectionExpression"] = .string(try filter.expression(select)) }
+        if let condition { json["FilterExpression"] = .string(try filter.substitutePlaceholders(in: condition)) }
+        if let select { json["ProjectionExpression"] = .string(try filter.substitutePlaceholders(in: select)) }
         if !filter.names.isEmpty { json["ExpressionAttributeNames"] = .object(filter.names) }
         if !filter.values.isEmpty { json["ExpressionAttributeValues"] = .object(filter.values) }
         return json
     }
 
-    private mutating func expression(_ text: String) throws(ClusterError) -> String {
+    private mutating func substitutePlaceholders(in text: String) throws(ClusterError) -> String {
         var (rest, expression) = (text[...], "")
         while let first = rest.first {
             let isNumber = first.isNumber || first == "-"

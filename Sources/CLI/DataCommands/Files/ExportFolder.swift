@@ -16,7 +16,7 @@ struct ExportFolder {
     /// Finds the only export in a folder, or below its `AWSDynamoDB`.
     init(under root: String) throws(ClusterError) {
         let candidates = [root, root + "/AWSDynamoDB"].flatMap { parent in
-            [parent] + Files.names(in: parent).map { parent + "/" + $0 }
+            [parent] + Files.entryNames(in: parent).map { parent + "/" + $0 }
         }
         let exports = Set(candidates).filter { Files.exists($0 + "/manifest-summary.json") }
             .sorted()
@@ -32,7 +32,7 @@ struct ExportFolder {
         let summary: JSONValue
         do throws(InputError) {
             let path = self.folder + "/manifest-summary.json"
-            summary = try TextFile(path, limit: Self.summaryLimit).json()
+            summary = try TextFile(path, limit: Self.summaryLimit).parseJSON()
         } catch { throw ClusterError(error) }
         guard summary["exportType"] != "INCREMENTAL_EXPORT", summary["exportFromTime"] == nil else {
             throw ClusterError(
@@ -40,18 +40,18 @@ struct ExportFolder {
                 hint: "Import a full export, or the new images of a data file: --from NewImage"
             )
         }
-        let present = Files.names(in: self.folder + "/data").map { self.folder + "/data/" + $0 }
+        let present = Files.entryNames(in: self.folder + "/data").map { self.folder + "/data/" + $0 }
         guard Files.exists(self.folder + "/manifest-files.json") else {
             self.paths = present
             self.warnings = ["manifest-files.json is missing, so checksums are not verified"]
             let counts = try present.map(Self.countLines)
-            try self.check(total: counts.reduce(0, +), against: summary)
+            try self.checkItemCount(counts.reduce(0, +), against: summary)
             return
         }
-        try self.check(total: self.readManifest(), against: summary)
+        try self.checkItemCount(self.readManifest(), against: summary)
         let unlisted = Set(present).subtracting(self.paths).sorted()
         guard !unlisted.isEmpty else { return }
-        let names = JSONLayout.listed(unlisted.map { String($0.split(separator: "/").last ?? "") })
+        let names = JSONLayout.formatNameList(unlisted.map { String($0.split(separator: "/").last ?? "") })
         self.warnings = ["files that the manifest does not list are not imported: \(names)"]
     }
 
@@ -62,7 +62,7 @@ struct ExportFolder {
         var (total, seen) = (0, Set<String>())
         while try scanner.peek() != nil {
             let position = TextPosition(line: scanner.line)
-            let entry = try scanner.value()
+            let entry = try scanner.parseValue()
             guard let name = entry["dataFileS3Key"]?.string?.split(separator: "/").last,
                 seen.insert(String(name)).inserted, scanner.bytesRead <= Self.manifestLimit.bytes
             else {
@@ -71,37 +71,37 @@ struct ExportFolder {
                     + "\(Self.manifestLimit.mebibytes) MiB"
                 throw ClusterError(InputError(path, at: position, message, hint: self.hint))
             }
-            total += try self.add(self.folder + "/data/" + name, entry)
+            total += try self.verifyAndAddFile(self.folder + "/data/" + name, manifestEntry: entry)
         }
         return total
     }
 
     /// Verifies one data file, and returns the number of its items.
-    private mutating func add(_ listed: String, _ entry: JSONValue) throws(ClusterError) -> Int {
+    private mutating func verifyAndAddFile(_ listed: String, manifestEntry entry: JSONValue) throws(ClusterError) -> Int {
         // The user may have unpacked the file; its checksum then does not apply.
         let isUnpacked = !Files.exists(listed) && listed.hasSuffix(".gz")
         let path = isUnpacked ? String(listed.dropLast(".gz".count)) : listed
         let expected = entry["itemCount"]?.int
         guard Files.exists(path), Files.size(path) > 0 || isUnpacked || expected == 0 else {
-            throw self.failure(state: "incomplete", path: listed, problem: "is missing or empty")
+            throw self.invalidExportError(state: "incomplete", path: listed, problem: "is missing or empty")
         }
         if !isUnpacked, let checksum = entry["md5Checksum"]?.string,
             try Self.checksum(of: path) != checksum
         {
-            throw self.failure(state: "damaged", path: path, problem: "does not have the manifest's MD5 checksum")
+            throw self.invalidExportError(state: "damaged", path: path, problem: "does not have the manifest's MD5 checksum")
         }
         let count = try Self.countLines(path)
         if let expected, count != expected {
-            throw self.failure(state: "damaged", path: path, problem: "has \(count) items; the manifest says \(expected)")
+            throw self.invalidExportError(state: "damaged", path: path, problem: "has \(count) items; the manifest says \(expected)")
         }
         self.paths.append(path)
         return count
     }
 
-    private func check(total: Int, against summary: JSONValue) throws(ClusterError) {
+    private func checkItemCount(_ total: Int, against summary: JSONValue) throws(ClusterError) {
         guard let expected = summary["itemCount"]?.int, expected != total else { return }
         let problem = "has \(total) items; manifest-summary.json says \(expected)"
-        throw self.failure(state: total < expected ? "incomplete" : "damaged", path: self.folder, problem: problem)
+        throw self.invalidExportError(state: total < expected ? "incomplete" : "damaged", path: self.folder, problem: problem)
     }
 
     private var hint: String {
@@ -109,17 +109,17 @@ struct ExportFolder {
             + "atoll table import - --name NAME"
     }
 
-    private func failure(state: String, path: String, problem: String) -> ClusterError {
+    private func invalidExportError(state: String, path: String, problem: String) -> ClusterError {
         let name = Escape.terminal(path, max: .max)
         return ClusterError("the export is \(state): \(name) \(problem)", hint: self.hint)
     }
 
     private static func checksum(of path: String) throws(ClusterError) -> String {
         let file = open(path, O_RDONLY | O_CLOEXEC)
-        guard file >= 0 else { throw ImportInput.failure("read", path) }
+        guard file >= 0 else { throw ImportInput.fileError(operation: "read", path: path) }
         defer { close(file) }
         let digest = Digest.md5()
-        while let piece = try ImportInput.read(file, name: path) { digest.adding(piece) }
+        while let piece = try ImportInput.readChunk(from: file, name: path) { digest.update(piece) }
         return digest.finishAsBase64()
     }
 

@@ -27,32 +27,32 @@ enum FileSignature {
     static func rejectUnsupported(_ input: ImportInput, start: [UInt8], fileExtension: String)
         throws(ClusterError)
     {
-        func rejection(_ format: String, _ hint: String) -> ClusterError {
+        func unsupportedFormatError(_ format: String, _ hint: String) -> ClusterError {
             ClusterError(
                 "\(Escape.terminal(input.name, max: .max)) is \(format), which cannot be imported",
                 hint: hint + " If it has another format, set --format."
             )
         }
         if let match = self.signatures.first(where: { start.starts(with: $0.start) }) {
-            throw rejection(match.name, match.hint)
+            throw unsupportedFormatError(match.name, match.hint)
         }
         let text = String(utf8: start.drop { $0 <= 0x20 }.prefix(200)).lowercased()
         let line = text.prefix { !$0.isNewline }
         let isUnnamed = fileExtension.isEmpty
         if ["<!doctype html", "<html"].contains(where: line.hasPrefix) {
-            throw rejection("HTML", self.toCSV)
+            throw unsupportedFormatError("HTML", self.toCSV)
         }
         if line.hasPrefix("<?xml")
             || line.first == "<"
                 && (["xml", "html"].contains(fileExtension) || line.last == ">" && isUnnamed)
         {
-            throw rejection("XML", self.toCSV)
+            throw unsupportedFormatError("XML", self.toCSV)
         }
         let startsAsYAML =
             line == "---" || line.hasPrefix("%yaml") || line.hasPrefix("- ") && line.contains(":")
         let isJSON = line.first == "{" || line.first == "["
         if ["yaml", "yml"].contains(fileExtension) && !isJSON || isUnnamed && startsAsYAML {
-            throw rejection(
+            throw unsupportedFormatError(
                 "YAML",
                 "Convert items to JSON; for a template, use \"atoll table create\"."
             )

@@ -25,24 +25,24 @@ public struct ImportInput: Sendable {
         self.name = name == "-" ? "standard input" : name
         self.paths = [name]
         var status = stat()
-        guard name == "-" || stat(name, &status) == 0 else { throw Self.failure("read", name) }
+        guard name == "-" || stat(name, &status) == 0 else { throw Self.fileError(operation: "read", path: name) }
         if status.st_mode & S_IFMT == S_IFDIR {
             let export = try ExportFolder(under: name)
             (self.paths, self.warnings) = (export.paths, export.warnings)
         } else if status.st_mode & S_IFMT != S_IFREG {
             let pipe = name == "-" ? STDIN_FILENO : open(name, O_RDONLY | O_CLOEXEC)
-            let copy = try Self.spool(pipe, name: self.name, bytesMax: pipeBytesMax)
+            let copy = try Self.spoolToTemporaryFile(pipe, name: self.name, bytesMax: pipeBytesMax)
             self.paths = ImportInput(name, open: copy).paths
         } else {
             let file = open(name, O_RDONLY | O_CLOEXEC)
-            guard file >= 0 else { throw Self.failure("read", name) }
+            guard file >= 0 else { throw Self.fileError(operation: "read", path: name) }
             defer { close(file) }
-            try Self.checkStart(try Self.read(file, name: name) ?? [], name: name)
+            try Self.rejectZeroFilledInput(try Self.readChunk(from: file, name: name) ?? [], name: name)
         }
     }
 
     /// Rejects a file of zeros, such as `/dev/zero` or a download that never started.
-    private static func checkStart(_ piece: [UInt8], name: String) throws(ClusterError) {
+    private static func rejectZeroFilledInput(_ piece: [UInt8], name: String) throws(ClusterError) {
         guard piece.count >= 512, piece.allSatisfy({ $0 == 0 }) else { return }
         throw ClusterError(
             "\(name) begins with NUL bytes, so it is not text",
@@ -65,32 +65,32 @@ public struct ImportInput: Sendable {
     /// The size on disk.
     var bytes: Int { self.paths.reduce(0) { $0 + Files.size($1) } }
 
-    static func failure(_ operation: String, _ name: String) -> ClusterError {
+    static func fileError(operation: String, path name: String) -> ClusterError {
         ClusterError("cannot \(operation) \(name): \(String(cString: strerror(errno)))", hint: "")
     }
 
     /// Returns the next bytes of an open file, or nil at its end.
-    static func read(_ file: Int32, name: String) throws(ClusterError) -> [UInt8]? {
+    static func readChunk(from file: Int32, name: String) throws(ClusterError) -> [UInt8]? {
         var result = 0
         let piece = [UInt8](unsafeUninitializedCapacity: 1 << 16) { buffer, count in
             result = Glibc.read(file, buffer.baseAddress, 1 << 16)
             count = max(0, result)
         }
-        try Interrupt.check()
-        guard result >= 0 else { throw self.failure("read", name) }
+        try InterruptSignal.throwIfReceived()
+        guard result >= 0 else { throw self.fileError(operation: "read", path: name) }
         return piece.isEmpty ? nil : piece
     }
 
     /// Copies a pipe into an unnamed file, which disappears when the process ends.
-    private static func spool(
+    private static func spoolToTemporaryFile(
         _ pipe: Int32,
         name: String,
         bytesMax: Int
     ) throws(ClusterError) -> Int32 {
-        guard pipe >= 0, let copy = tmpfile().map(fileno) else { throw self.failure("read", name) }
+        guard pipe >= 0, let copy = tmpfile().map(fileno) else { throw self.fileError(operation: "read", path: name) }
         var total = 0
-        while let piece = try self.read(pipe, name: name) {
-            if total == 0 { try self.checkStart(piece, name: name) }
+        while let piece = try self.readChunk(from: pipe, name: name) {
+            if total == 0 { try self.rejectZeroFilledInput(piece, name: name) }
             total += piece.count
             guard total <= bytesMax else {
                 throw ClusterError(
@@ -98,7 +98,7 @@ public struct ImportInput: Sendable {
                     hint: "Compress the data, or save it to a file and import that."
                 )
             }
-            guard Files.write(piece, to: copy) else { throw self.failure("keep a copy of", name) }
+            guard Files.write(piece, to: copy) else { throw self.fileError(operation: "keep a copy of", path: name) }
         }
         return copy
     }

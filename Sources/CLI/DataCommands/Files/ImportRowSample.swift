@@ -19,13 +19,13 @@ struct ImportRowSample {
         var (names, values, rows) = (names, [String: [AttributeValue]](), 0)
         for name in names { values[name] = [] }
         var (seen, bytes) = (0, 0)
-        try source.read { row in
+        try source.forEachRow { row in
             seen += 1
             guard let cells = try? row.cells.get() else { return seen < Self.rowsMax }
             rows += 1
             for (name, value) in cells where values[name] != nil || names.count < Self.columnsMax {
                 if values[name] == nil { names.append(name) }
-                let text = ColumnTemplate.text(of: value)
+                let text = ColumnTemplate.scalarText(of: value)
                 bytes += Self.valueBytes + (text?.count ?? 0)
                 values[name, default: []].append(text == nil ? .null : value)
             }
@@ -46,17 +46,17 @@ struct ImportRowSample {
 
     /// The guessed key: columns with conventional key names, or else the first that are unique.
     var key: [String] {
-        func named(_ name: String) -> [String] {
+        func findColumns(_ name: String) -> [String] {
             self.names.filter { $0.lowercased() == name }.suffix(1)
         }
-        if !named("pk").isEmpty { return named("pk") + named("sk") }
+        if !findColumns("pk").isEmpty { return findColumns("pk") + findColumns("sk") }
         let complete = self.names.filter { name in
             let values = self.values[name] ?? []
             return values.count == self.rows
                 && values.allSatisfy { ScalarKeyType($0.type) != nil }
         }.prefix(Self.candidatesMax)
         // A few duplicate ids indicate bad data, not a different key.
-        let id = named("id") + named("_id")
+        let id = findColumns("id") + findColumns("_id")
         if let name = id.first, self.distinctCount([name]) * 2 > self.rows { return [name] }
         guard let first = id.first(where: complete.contains) ?? complete.first else { return [] }
         let others = complete.filter { $0 != first }
@@ -67,7 +67,7 @@ struct ImportRowSample {
     private func distinctCount(_ names: [String]) -> Int {
         let columns = names.map { self.values[$0] ?? [] }
         let rows = 0..<(columns.map(\.count).min() ?? 0)
-        return Set(rows.map { row in columns.map { ColumnTemplate.text(of: $0[row]) } }).count
+        return Set(rows.map { row in columns.map { ColumnTemplate.scalarText(of: $0[row]) } }).count
     }
 }
 

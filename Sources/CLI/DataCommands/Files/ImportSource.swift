@@ -29,7 +29,7 @@ public struct Relation: Equatable, Sendable {
     public var key: [String] = []
     public var references: [ForeignKey] = []
 
-    func column(_ name: String) -> Column? { self.columns.first { $0.name == name } }
+    func column(named name: String) -> Column? { self.columns.first { $0.name == name } }
 }
 
 /// Why a row does not become an item.
@@ -64,7 +64,7 @@ public protocol ImportSource: AnyObject {
     var warnings: [String] { get }
 
     /// Passes each row to `take`, from the first, until it returns false.
-    func read(_ take: (Row) throws(ClusterError) -> Bool) throws(ClusterError)
+    func forEachRow(_ take: (Row) throws(ClusterError) -> Bool) throws(ClusterError)
 }
 
 /// The kinds of file that are read, by the names that `--format` takes.
@@ -113,11 +113,11 @@ public enum FileFormat: String, CaseIterable, Sendable {
         } else if ["csv", "tsv", "tab"].contains(fileExtension) {
             self = .csv
         } else if first.hasPrefix("{") || first.hasPrefix("[") || fileExtension.contains("json") {
-            self = try JSONSource.isTyped(input) ? .dynamoDBJSON : .json
+            self = try JSONSource.isDynamoDBJSON(input) ? .dynamoDBJSON : .json
         } else if fileExtension == "sql" || Self.sqlStarts.contains(first)
             || first.hasPrefix("/*") || first.hasPrefix("--")
         {
-            self = try SQLDialects.format(of: input)
+            self = try SQLDialects.detectFormat(of: input)
         } else if start.prefix(4_096).contains(0) {
             throw ClusterError(
                 "\(input.name) is neither UTF-8 text nor an SQLite database",
@@ -131,7 +131,7 @@ public enum FileFormat: String, CaseIterable, Sendable {
     private static let sqlStarts = ["PRAGMA", "BEGIN", "BEGIN;", "CREATE", "DROP", "SET", "INSERT"]
 
     /// Opens a file, reading as much as is needed to determine its schema.
-    public func source(_ input: ImportInput, csv: CSVOptions = .init()) throws(ClusterError) -> any ImportSource
+    public func openSource(_ input: ImportInput, csv: CSVOptions = .init()) throws(ClusterError) -> any ImportSource
     {
         switch self {
         case .json, .dynamoDBJSON: try JSONSource(input, format: self)

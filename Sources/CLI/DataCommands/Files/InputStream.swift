@@ -24,7 +24,7 @@ final class InputStream {
         self.paths = input.paths[...]
     }
 
-    func failure(_ message: String, line: Int, column: Int? = nil, hint: String = "")
+    func makeError(_ message: String, line: Int, column: Int? = nil, hint: String = "")
         -> ClusterError
     {
         let position = TextPosition(line: line, column: column)
@@ -33,7 +33,7 @@ final class InputStream {
 
     /// Returns the next bytes, at least one, or nil at the end.
     func next() throws(ClusterError) -> [UInt8]? {
-        try Interrupt.check()
+        try InterruptSignal.throwIfReceived()
         do throws(InputError) {
             while true {
                 if let piece = try self.file?.next() { return piece }
@@ -67,7 +67,7 @@ final class InputStream {
             bytes += self.piece[self.offset..<end]
             self.offset = end
             guard bytes.count <= Self.recordBytesMax else {
-                throw self.failure("a line of more than 64 MB", line: self.line)
+                throw self.makeError("a line of more than 64 MB", line: self.line)
             }
             if end < self.piece.count { break }
         }

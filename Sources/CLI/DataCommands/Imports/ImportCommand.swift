@@ -23,7 +23,7 @@ struct ImportCommand {
         for (one, other) in [
             ("--into", "--name"), ("--into", "--key"), ("--mapping", "--key"),
             ("--mapping", "--write-mapping"),
-        ] where command.has(one) && command.has(other) {
+        ] where command.hasOption(one) && command.hasOption(other) {
             throw ClusterError(
                 "use \(one) or \(other), not both",
                 hint: "See atoll table import --help"
@@ -31,41 +31,41 @@ struct ImportCommand {
         }
         self.command = command
         self.reporter = reporter
-        let isDryRun = command.has("--dry-run") || command.has("--write-mapping")
-        let context = isDryRun && !command.has("--into") ? nil : try DataCommandContext(command, reporter)
+        let isDryRun = command.hasOption("--dry-run") || command.hasOption("--write-mapping")
+        let context = isDryRun && !command.hasOption("--into") ? nil : try DataCommandContext(command, reporter)
         self.context = context
-        self.existing = try command.value("--into").flatMap { name throws(ClusterError) in
-            try context?.table(name)
+        self.existing = try command.optionValue("--into").flatMap { name throws(ClusterError) in
+            try context?.findTable(name)
         }
     }
 
     func run() throws(ClusterError) -> Int32 {
-        var input = try ImportInput(self.command.positionals[0], encoding: try self.command.encoding())
-        input.from = self.command.value("--from")
-        let (source, mapping) = try self.open(input)
+        var input = try ImportInput(self.command.positionals[0], encoding: try self.command.parseEncoding())
+        input.from = self.command.optionValue("--from")
+        let (source, mapping) = try self.openSourceAndMapping(input)
         var json: JSONValue = [
             "table": .string(mapping.table), "format": .string(source.format.rawValue),
             "mapping": .string(mapping.yaml),
             "warnings": .array(source.warnings.map { .string($0) }),
         ]
-        if let path = self.command.value("--write-mapping") {
-            try self.write(mapping, to: path)
+        if let path = self.command.optionValue("--write-mapping") {
+            try self.writeMapping(mapping, to: path)
             // As comments, they leave a mapping on standard output valid.
-            self.warn(source.warnings.map { "# " + $0 })
+            self.printWarnings(source.warnings.map { "# " + $0 })
             self.reporter.printResult(json)
             return ExitCode.success
         }
         var load: StagedImport?
-        if let context = self.context, !self.command.has("--dry-run") {
+        if let context = self.context, !self.command.hasOption("--dry-run") {
             load = try StagedImport(mapping, into: self.existing, context)
         }
         defer { load?.removeStagedItems() }
-        self.printPlan(input, source, mapping)
+        self.printPlan(input: input, source: source, mapping: mapping)
         let shown = source.warnings
-        let tally = try self.convert(source, mapping, load?.staging)
-        self.warn(source.warnings.filter { !shown.contains($0) })
+        let tally = try self.convertRows(from: source, mapping: mapping, staging: load?.staging)
+        self.printWarnings(source.warnings.filter { !shown.contains($0) })
         json["warnings"] = .array(source.warnings.map { .string($0) })
-        self.reporter.printText(tally.text(self.reporter.style))
+        self.reporter.printText(tally.render(self.reporter.style))
         guard tally.items > 0 else {
             throw ClusterError(
                 tally.rows == 0
@@ -79,33 +79,33 @@ struct ImportCommand {
             rejected = job.counts.refused
             json["region"] = .string(load.region)
             json["refusedByTable"] = .integer(rejected)
-            self.report(load, job, items: max(0, tally.items - rejected))
+            self.printSummary(load, job: job, items: max(0, tally.items - rejected))
         } else {
-            self.reporter.printText("\(DisplayFormat.count(tally.items, "item")) would be imported (dry run)")
+            self.reporter.printText("\(DisplayFormat.pluralize(tally.items, "item")) would be imported (dry run)")
         }
         json["items"] = .integer(max(0, tally.items - rejected))
         json["elapsedMs"] = self.stopwatch.milliseconds
-        self.reporter.printResult(json.adding(tally.json))
+        self.reporter.printResult(json.addingMembers(tally.json))
         return tally.items == tally.rows && rejected == 0 ? ExitCode.success : ExitCode.inconclusive
     }
 
     /// Reads the file's columns, and maps them to attributes.
-    private func open(_ input: ImportInput) throws(ClusterError) -> (any ImportSource, ImportMapping) {
+    private func openSourceAndMapping(_ input: ImportInput) throws(ClusterError) -> (any ImportSource, ImportMapping) {
         var options = try CSVOptions(self.command)
-        let source = try self.source(input, options)
-        do { return (source, try self.mapping(for: source)) } catch {
+        let source = try self.openSource(input, options: options)
+        do { return (source, try self.loadOrProposeMapping(for: source)) } catch {
             // A mapping or a key may name the columns of a CSV file exactly as its header does.
             options.keepsNames = true
             options.trimsSpaces = options.trimsSpaces ?? false
-            guard source.format == .csv, let literal = try? self.source(input, options),
-                let mapping = try? self.mapping(for: literal)
+            guard source.format == .csv, let literal = try? self.openSource(input, options: options),
+                let mapping = try? self.loadOrProposeMapping(for: literal)
             else { throw error }
             return (literal, mapping)
         }
     }
 
-    private func source(_ input: ImportInput, _ options: CSVOptions) throws(ClusterError) -> any ImportSource {
-        let word = self.command.value("--format")
+    private func openSource(_ input: ImportInput, options: CSVOptions) throws(ClusterError) -> any ImportSource {
+        let word = self.command.optionValue("--format")
         guard
             let format = word == nil ? try FileFormat(of: input) : FileFormat(rawValue: word ?? "")
         else {
@@ -114,7 +114,7 @@ struct ImportCommand {
         }
         // Scripts pass `--delimiter` with any format, so it is not an error.
         let csvFlags = CSVOptions.valueFlags.filter { $0 != "--delimiter" } + CSVOptions.switches
-        if format != .csv, let flag = csvFlags.first(where: { self.command.has($0) }) {
+        if format != .csv, let flag = csvFlags.first(where: { self.command.hasOption($0) }) {
             throw ClusterError(
                 "\(flag) applies only to CSV, but \(input.name) is \(format.title)",
                 hint: "Remove it, or set --format csv."
@@ -127,10 +127,10 @@ struct ImportCommand {
             )
         }
         self.reporter.showProgress("scanning \(input.name)")
-        let source = try format.source(input, csv: options)
+        let source = try format.openSource(input, csv: options)
         guard source.relations.contains(where: { !$0.columns.isEmpty }) else {
             var reason = ""
-            try source.read { row in
+            try source.forEachRow { row in
                 if case .failure(let rejection) = row.cells {
                     let found = rejection.found.isEmpty ? "" : " (\(rejection.found.prefix(200)))"
                     reason =
@@ -146,27 +146,27 @@ struct ImportCommand {
         return source
     }
 
-    private func mapping(for source: any ImportSource) throws(ClusterError) -> ImportMapping {
+    private func loadOrProposeMapping(for source: any ImportSource) throws(ClusterError) -> ImportMapping {
         let existing = self.existing.map { ImportMapping(described: $0.json) }
-        guard let path = self.command.value("--mapping") else {
-            if let existing { return try MappingProposer(source).mapping(into: existing) }
-            let key = (self.command.value("--key") ?? "").split(separator: ",").map(String.init)
+        guard let path = self.command.optionValue("--mapping") else {
+            if let existing { return try ImportMappingProposer(source).proposeMapping(into: existing) }
+            let key = (self.command.optionValue("--key") ?? "").split(separator: ",").map(String.init)
             guard key.count <= 2, Set(key).count == key.count else {
                 throw ClusterError(
                     "--key takes one or two different columns",
                     hint: "For example: artist,title"
                 )
             }
-            return try MappingProposer(source).mapping(table: try self.tableName(), key: key)
+            return try ImportMappingProposer(source).proposeMapping(table: try self.targetTableName(), key: key)
         }
         let bytes = try TextFile.read(path, limit: InputLimit("a mapping", mebibytes: 1)).bytes
         var mapping = try ImportMapping(yaml: bytes, path: path, for: source)
-        mapping.table = self.command.value("--name") ?? existing?.table ?? mapping.table
+        mapping.table = self.command.optionValue("--name") ?? existing?.table ?? mapping.table
         guard let existing else { return mapping }
         guard existing.key == mapping.key else {
             throw ClusterError(
-                "the key of \(existing.table) is \(ImportMapping.text(of: existing.key)), not "
-                    + ImportMapping.text(of: mapping.key),
+                "the key of \(existing.table) is \(ImportMapping.formatKeySchema(existing.key)), not "
+                    + ImportMapping.formatKeySchema(mapping.key),
                 hint: "Change it in \(path), or import into a new table."
             )
         }
@@ -174,8 +174,8 @@ struct ImportCommand {
         return mapping
     }
 
-    private func tableName() throws(ClusterError) -> String {
-        if let name = self.command.value("--name") { return name }
+    private func targetTableName() throws(ClusterError) -> String {
+        if let name = self.command.optionValue("--name") { return name }
         guard self.command.positionals[0] != "-" else {
             throw ClusterError(
                 "importing from a pipe requires a table name",
@@ -183,10 +183,10 @@ struct ImportCommand {
             )
         }
         let file = self.command.positionals[0].split(separator: "/").last
-        return MappingProposer.tableName(String(file?.split(separator: ".").first ?? "imported"))
+        return ImportMappingProposer.sanitizeTableName(String(file?.split(separator: ".").first ?? "imported"))
     }
 
-    private func write(_ mapping: ImportMapping, to path: String) throws(ClusterError) {
+    private func writeMapping(_ mapping: ImportMapping, to path: String) throws(ClusterError) {
         guard path != "-" else { return self.reporter.printText(mapping.yaml) }
         guard Files.size(path) == 0 else {
             throw ClusterError(
@@ -202,8 +202,8 @@ struct ImportCommand {
                 "--encoding", "--region", "--cluster",
             ]
         let options =
-            flags.flatMap { name in self.command.value(name).map { [name, $0] } ?? [] }
-            + CSVOptions.switches.filter { self.command.has($0) }
+            flags.flatMap { name in self.command.optionValue(name).map { [name, $0] } ?? [] }
+            + CSVOptions.switches.filter { self.command.hasOption($0) }
         let line =
             ["atoll", "table", "import", self.command.positionals[0], "--mapping", path] + options
         self.reporter.printText(
@@ -212,10 +212,10 @@ struct ImportCommand {
         )
     }
 
-    private func printPlan(_ input: ImportInput, _ source: any ImportSource, _ mapping: ImportMapping) {
+    private func printPlan(input: ImportInput, source: any ImportSource, mapping: ImportMapping) {
         let start = "\(input.name) is \(source.format.title), \(DisplayFormat.bytes(UInt64(input.bytes)))"
         var warnings = source.warnings
-        if let path = self.command.value("--mapping") {
+        if let path = self.command.optionValue("--mapping") {
             self.reporter.printText("\(start); using the mapping in \(path)")
             let left = source.relations.map(\.name).filter { name in
                 !mapping.rules.contains { $0.relation == name }
@@ -225,56 +225,56 @@ struct ImportCommand {
             self.reporter.printText("\(start); using this mapping (to change it: --write-mapping FILE)")
             self.reporter.printText(mapping.yaml.split(separator: "\n").map { "  \($0)\n" }.joined())
         }
-        self.warn(warnings)
+        self.printWarnings(warnings)
     }
 
-    private func warn(_ warnings: [String]) {
+    private func printWarnings(_ warnings: [String]) {
         for warning in warnings {
             self.reporter.printText(self.reporter.style.yellow(Escape.terminal(warning, max: .max)))
         }
     }
 
     /// Reads every row, and stages the items as lines of DynamoDB JSON.
-    private func convert(
-        _ source: any ImportSource,
-        _ mapping: ImportMapping,
-        _ staging: BucketStagingArea?
-    ) throws(ClusterError) -> ImportTally {
+    private func convertRows(
+        from source: any ImportSource,
+        mapping: ImportMapping,
+        staging: BucketStagingArea?
+    ) throws(ClusterError) -> ImportStatistics {
         let converter = RowConverter(mapping, for: source)
-        var (tally, lines, seen) = (ImportTally(source), [UInt8](), 0)
+        var (tally, lines, seen) = (ImportStatistics(source), [UInt8](), 0)
         let stopwatch = Stopwatch()
-        try source.read { row throws(ClusterError) in
+        try source.forEachRow { row throws(ClusterError) in
             guard converter.hasRule(for: row.relation) else { return true }
             seen += 1
             if seen.isMultiple(of: 256) {
-                try Interrupt.check()
-                self.reporter.showProgress("reading: \(seen) rows, \(stopwatch.text(seen))")
+                try InterruptSignal.throwIfReceived()
+                self.reporter.showProgress("reading: \(seen) rows, \(stopwatch.formatElapsed(itemCount: seen))")
             }
             guard let item = tally.convertAndCount(row, with: converter), let staging else { return true }
-            ExportFormat.json.append(item, to: &lines)
+            ExportFormat.json.appendItemLine(item, to: &lines)
             if lines.count >= Self.objectBytes {
-                try staging.add(lines)
+                try staging.addObject(lines)
                 lines.removeAll(keepingCapacity: true)
             }
             return true
         }
-        if !lines.isEmpty { try staging?.add(lines) }
+        if !lines.isEmpty { try staging?.addObject(lines) }
         return tally
     }
 
-    private func report(_ load: StagedImport, _ job: BackupList.Job, items: Int) {
+    private func printSummary(_ load: StagedImport, job: BackupList.Job, items: Int) {
         let rejected = job.counts.refused
         if rejected > 0 {
-            let first = job.result?.list("refusals").first?.text("message") ?? ""
+            let first = job.result?.arrayMember("refusals").first?.stringMember("message") ?? ""
             self.reporter.printText(
                 "the table rejected \(rejected) more, such as: " + Escape.terminal(first, max: .max)
             )
         }
         self.reporter.printText(
             "\(self.reporter.style.bold(load.name)) in \(load.region): "
-                + DisplayFormat.count(items, "item") + (self.existing == nil ? "" : " written")
-                + ", \(self.stopwatch.text(items))\n  to query it: "
-                + load.context.selectCommand(for: load.name, in: load.region)
+                + DisplayFormat.pluralize(items, "item") + (self.existing == nil ? "" : " written")
+                + ", \(self.stopwatch.formatElapsed(itemCount: items))\n  to query it: "
+                + load.context.sqlSelectCommand(for: load.name, in: load.region)
         )
     }
 }

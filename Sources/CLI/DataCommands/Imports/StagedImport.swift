@@ -16,8 +16,8 @@ final class StagedImport {
 
     /// Rejects a table name that is in use, before a long file is read.
     init(_ mapping: ImportMapping, into existing: DataCommandContext.Table?, _ context: DataCommandContext) throws(ClusterError) {
-        let region = existing?.region ?? context.command.value("--region") ?? context.regions[0]
-        if existing == nil, try context.describe(mapping.table, in: region) != nil {
+        let region = existing?.region ?? context.command.optionValue("--region") ?? context.regions[0]
+        if existing == nil, try context.describeTable(mapping.table, in: region) != nil {
             throw ClusterError(
                 "table \(mapping.table) already exists in \(region)",
                 hint: "To add the items to it: --into \(mapping.table). To create another table: "
@@ -32,11 +32,11 @@ final class StagedImport {
     }
 
     /// Deletes the staged items unless they are in use, in which case a later command does.
-    func removeStagedItems() { if !self.isInFlight { self.staging.remove() } }
+    func removeStagedItems() { if !self.isInFlight { self.staging.removeAllObjects() } }
 
     /// Runs the job, and verifies that it read every staged item.
     func run(expecting count: Int) throws(ClusterError) -> BackupList.Job {
-        try Interrupt.check()
+        try InterruptSignal.throwIfReceived()
         let arn = self.isNew ? try self.beginImport() : try self.beginBulkPut()
         self.isInFlight = true
         let ended = try self.context.followJob(arn, activity: "importing")
@@ -55,7 +55,7 @@ final class StagedImport {
                 hint: "See why: \(self.context.commandLine("backups", self.name))"
             )
         }
-        let items = job.counts.items.map { ": " + DisplayFormat.count($0, "item") } ?? ""
+        let items = job.counts.items.map { ": " + DisplayFormat.pluralize($0, "item") } ?? ""
         throw ClusterError(
             job.status == "cancelled"
                 ? "the import was cancelled" : "the import failed: " + job.failureText,
@@ -75,28 +75,28 @@ final class StagedImport {
             "S3BucketSource": self.s3Location, "InputFormat": "DYNAMODB_JSON",
             "TableCreationParameters": self.mapping.creationParameters,
         ]
-        let response = try self.context.call("ImportTable", request, in: self.region)
-        return response["ImportTableDescription"]?.text("ImportArn") ?? ""
+        let response = try self.context.callOperation("ImportTable", request, in: self.region)
+        return response["ImportTableDescription"]?.stringMember("ImportArn") ?? ""
     }
 
     private func beginBulkPut() throws(ClusterError) -> String {
         let request: JSONValue = [
             "TableName": .string(self.name),
-            "InputS3Configuration": self.s3Location.adding(["InputFormat": "DYNAMODB_JSON"]),
+            "InputS3Configuration": self.s3Location.addingMembers(["InputFormat": "DYNAMODB_JSON"]),
             "OutputS3Configuration": [
                 "S3Bucket": .string(BucketStagingArea.bucket), "OutputType": ["ERROR"],
                 "S3KeyPrefix": .string(self.staging.folder + "/report/"),
             ],
         ]
-        let response = try self.context.call("StartBulkPutItems", request, in: self.region)
-        return response["BulkOperationDescription"]?.text("BulkOperationArn") ?? ""
+        let response = try self.context.callOperation("StartBulkPutItems", request, in: self.region)
+        return response["BulkOperationDescription"]?.stringMember("BulkOperationArn") ?? ""
     }
 
     /// Cancels a bulk put and waits for it to end, or for another Ctrl-C; ImportTable cannot be
     /// cancelled.
     private func cancel(_ arn: String) throws(ClusterError) -> BackupList.Job? {
         guard !self.isNew else { return nil }
-        Interrupt.reset()
+        InterruptSignal.reset()
         // The request is rejected if the put has just ended.
         _ = self.context.send(
             "CancelBulkOperation",

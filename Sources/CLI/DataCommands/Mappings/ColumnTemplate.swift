@@ -30,7 +30,7 @@ struct ColumnTemplate: Equatable, Sendable {
     }
 
     /// Expands the template; nil if the row lacks a column, which keeps the item out of that index.
-    func filled(from cells: Row.Cells, number: Int) -> [UInt8]? {
+    func expand(with cells: Row.Cells, rowNumber: Int) -> [UInt8]? {
         var bytes: [UInt8] = []
         for part in self.parts {
             switch part {
@@ -38,8 +38,8 @@ struct ColumnTemplate: Equatable, Sendable {
             case .column(let name, let width):
                 let text =
                     name == Self.rowNumber
-                    ? Array(String(number).utf8)
-                    : cells.first { $0.name == name }.flatMap { Self.text(of: $0.value) }
+                    ? Array(String(rowNumber).utf8)
+                    : cells.first { $0.name == name }.flatMap { Self.scalarText(of: $0.value) }
                 guard let text else { return nil }
                 if text.count < width, text.allSatisfy(\.isDigit) {
                     bytes += repeatElement(UInt8(ascii: "0"), count: width - text.count)
@@ -51,7 +51,7 @@ struct ColumnTemplate: Equatable, Sendable {
     }
 
     /// Returns a scalar value as text, with binary values in hexadecimal.
-    static func text(of value: AttributeValue) -> [UInt8]? {
+    static func scalarText(of value: AttributeValue) -> [UInt8]? {
         switch value {
         case .string(let text): text
         case .number(let number): number.text

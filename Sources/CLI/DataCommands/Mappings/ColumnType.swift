@@ -42,7 +42,7 @@ public enum ColumnType: String, CaseIterable, Sendable {
     }
 
     /// Converts a value; nil if the attribute should be omitted.
-    func converted(_ value: AttributeValue) throws(RowRejection) -> AttributeValue? {
+    func convertValue(_ value: AttributeValue) throws(RowRejection) -> AttributeValue? {
         switch (self, value) {
         case (.skip, _): return nil
         case (.string, .string(let text)), (.any, .string(let text)), (.string, .binary(let text)):
@@ -53,14 +53,14 @@ public enum ColumnType: String, CaseIterable, Sendable {
             (.set, .stringSet), (.set, .numberSet), (.set, .binarySet):
             return value
         case (.string, _):
-            return .string(ColumnTemplate.text(of: value) ?? value.plain.serialized())
+            return .string(ColumnTemplate.scalarText(of: value) ?? value.plain.serialized())
         case (_, .string([])): return nil
         case (.number, .string(let text)):
             let digits = CSVValue.trimmed(text[...])
-            return digits.isEmpty ? nil : try .number(written: Array(digits))
+            return digits.isEmpty ? nil : try .parseNumber(Array(digits))
         case (.number, .bool(let isTrue)): return isTrue ? 1 : 0
         case (.boolean, _):
-            let word = String(utf8: ColumnTemplate.text(of: value)?.prefix(20) ?? []).lowercased()
+            let word = String(utf8: ColumnTemplate.scalarText(of: value)?.prefix(20) ?? []).lowercased()
             // The last two of each list are MySQL `BIT` values.
             if ["true", "t", "yes", "y", "1", "01", "\u{1}"].contains(word) { return true }
             if ["false", "f", "no", "n", "0", "00", "\0"].contains(word) { return false }
@@ -74,17 +74,17 @@ public enum ColumnType: String, CaseIterable, Sendable {
                 throw RowRejection("not JSON", found: String(utf8: text.prefix(60)))
             }
             let parsed = try AttributeValue(plain: json)
-            return self == .json ? parsed : try Self.set(of: parsed)
-        case (.dynamoDBJSON, .string(let text)): return CSVValue.document(text[...]) ?? value
+            return self == .json ? parsed : try Self.convertListToSet(parsed)
+        case (.dynamoDBJSON, .string(let text)): return CSVValue.parseConsoleDocument(text[...]) ?? value
         case (.json, _), (.dynamoDBJSON, _): return value
-        case (.set, _): return try Self.set(of: value)
+        case (.set, _): return try Self.convertListToSet(value)
         case (.number, _), (.binary, _):
             throw RowRejection("not of type \(self.rawValue)", found: value.type.code)
         }
     }
 
     /// Converts a list to a set; nil for an empty list, since sets cannot be empty.
-    private static func set(of value: AttributeValue) throws(RowRejection) -> AttributeValue? {
+    private static func convertListToSet(_ value: AttributeValue) throws(RowRejection) -> AttributeValue? {
         guard case .list(let elements) = value else { throw RowRejection("not a list") }
         var (strings, numbers) = (Set<[UInt8]>(), Set<DecimalNumber>())
         for element in elements {
@@ -94,7 +94,7 @@ public enum ColumnType: String, CaseIterable, Sendable {
             default: throw RowRejection("neither a list of strings nor one of numbers")
             }
         }
-        if !strings.isEmpty { return .stringSet(AttributeValue.canonical(Array(strings))) }
-        return numbers.isEmpty ? nil : .numberSet(AttributeValue.canonical(Array(numbers)))
+        if !strings.isEmpty { return .stringSet(AttributeValue.sortedUnique(Array(strings))) }
+        return numbers.isEmpty ? nil : .numberSet(AttributeValue.sortedUnique(Array(numbers)))
     }
 }

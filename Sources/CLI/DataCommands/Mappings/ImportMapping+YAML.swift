@@ -9,23 +9,23 @@ extension ImportMapping {
 
     /// The mapping as an editable YAML file.
     public var yaml: String {
-        func comment(_ text: String) -> String {
+        func formatYAMLComment(_ text: String) -> String {
             text.isEmpty ? "" : "  # " + Escape.terminal(text, max: .max)
         }
-        var lines = ["table: " + Self.scalar(self.table)]
-        lines.append("key: " + Self.text(of: self.key) + comment(self.comment))
+        var lines = ["table: " + Self.formatYAMLScalar(self.table)]
+        lines.append("key: " + Self.formatKeySchema(self.key) + formatYAMLComment(self.comment))
         if !self.indexes.isEmpty { lines.append("indexes:") }
-        lines += self.indexes.map { "  \(Self.scalar($0.name)): " + Self.text(of: $0.key) }
+        lines += self.indexes.map { "  \(Self.formatYAMLScalar($0.name)): " + Self.formatKeySchema($0.key) }
         lines.append("from:")
         for rule in self.rules {
             let isEmpty = rule.added.isEmpty && rule.columns.isEmpty
             lines.append(
-                "  \(Self.scalar(rule.relation)):" + (isEmpty ? " {}" : "") + comment(rule.comment)
+                "  \(Self.formatYAMLScalar(rule.relation)):" + (isEmpty ? " {}" : "") + formatYAMLComment(rule.comment)
             )
-            lines += Self.flowMapping("add", rule.added.map { ($0.name, $0.template.text) })
-            lines += Self.flowMapping(
+            lines += Self.formatYAMLMapping("add", pairs: rule.added.map { ($0.name, $0.template.text) })
+            lines += Self.formatYAMLMapping(
                 "columns",
-                rule.columns.map {
+                pairs: rule.columns.map {
                     ($0.name, $0.type.rawValue + ($0.attribute.map { " as " + $0 } ?? ""))
                 }
             )
@@ -33,17 +33,17 @@ extension ImportMapping {
         return lines.map { $0 + "\n" }.joined()
     }
 
-    static func text(of key: Key) -> String {
-        let pairs = key.map { "\(self.scalar($0.text)): \(ColumnType($0.type).rawValue)" }
+    static func formatKeySchema(_ key: Key) -> String {
+        let pairs = key.map { "\(self.formatYAMLScalar($0.text)): \(ColumnType($0.type).rawValue)" }
         return "{" + pairs.joined(separator: ", ") + "}"
     }
 
-    private static func flowMapping(_ name: String, _ pairs: [(String, String)]) -> [String] {
+    private static func formatYAMLMapping(_ name: String, pairs: [(String, String)]) -> [String] {
         guard !pairs.isEmpty else { return [] }
         var lines = ["    \(name): {"]
         for (index, pair) in pairs.enumerated() {
             let text =
-                "\(self.scalar(pair.0)): \(self.scalar(pair.1))"
+                "\(self.formatYAMLScalar(pair.0)): \(self.formatYAMLScalar(pair.1))"
                 + (index == pairs.count - 1 ? "}" : ",")
             if index > 0, lines[lines.count - 1].count + 1 + text.count > self.width {
                 lines.append(String(repeating: " ", count: name.count + 6))
@@ -54,12 +54,12 @@ extension ImportMapping {
     }
 
     /// Returns a YAML scalar, quoted unless it is a plain word, with control characters escaped.
-    private static func scalar(_ text: String) -> String {
+    private static func formatYAMLScalar(_ text: String) -> String {
         let isPlain = text.allSatisfy { $0.isLetter || $0.isNumber || "_-.".contains($0) }
         guard !isPlain || text.isEmpty || text.first == "-" else { return text }
         let escaped = text.unicodeScalars.map { scalar in
             guard scalar != "\"", scalar != "\\" else { return "\\\(scalar)" }
-            guard CellText.columns(of: Character(scalar)) == 0 else { return String(scalar) }
+            guard TerminalText.displayWidth(of: Character(scalar)) == 0 else { return String(scalar) }
             let digits = String(scalar.value, radix: 16)
             return "\\U" + String(repeating: "0", count: 8 - digits.count) + digits
         }
@@ -70,123 +70,123 @@ extension ImportMapping {
     public init(yaml bytes: [UInt8], path: String, for source: any ImportSource) throws(ClusterError) {
         var rules = YAMLRules.template
         (rules.subject, rules.hasFunctions) = ("mapping", false)
-        let reader = MappingReader(path: path, source: source)
+        let reader = ImportMappingParser(path: path, source: source)
         let root: YAMLNode?
-        do throws(YAMLError) { root = try YAMLParser.document(in: bytes, rules) } catch {
-            throw reader.failure(error.message, line: error.line ?? 1)
+        do throws(YAMLError) { root = try YAMLParser.parseDocument(in: bytes, rules: rules) } catch {
+            throw reader.makeError(error.message, line: error.line ?? 1)
         }
-        self = try reader.mapping(root ?? YAMLNode(line: 1, content: .mapping([])))
+        self = try reader.readMapping(root ?? YAMLNode(line: 1, content: .mapping([])))
     }
 }
 
-private struct MappingReader {
+private struct ImportMappingParser {
     let path: String
     let source: any ImportSource
 
-    func failure(_ message: String, line: Int, hint: String = "") -> ClusterError {
+    func makeError(_ message: String, line: Int, hint: String = "") -> ClusterError {
         ClusterError(
             "\(self.path):\(line): \(Escape.terminal(message, max: .max))",
             hint: hint.isEmpty ? "For a valid mapping to edit, use --write-mapping FILE." : hint
         )
     }
 
-    private func unknown(_ what: String, name: String, among known: [String], line: Int)
+    private func unknownNameError(_ what: String, name: String, among known: [String], line: Int)
         -> ClusterError
     {
-        let near = Suggestion.nearest(to: name, among: known).map { "Did you mean \"\($0)\"?" }
+        let near = SpellingSuggestion.nearest(to: name, among: known).map { "Did you mean \"\($0)\"?" }
         let hint = near ?? "Available: " + known.prefix(30).joined(separator: ", ")
-        return self.failure(
+        return self.makeError(
             "there is no \(what) \"\(name)\"",
             line: line,
             hint: Escape.terminal(hint, max: .max)
         )
     }
 
-    private func entries(
+    private func readEntries(
         _ node: YAMLNode,
         of what: String = "",
         among known: [String]? = nil
     ) throws(ClusterError) -> [YAMLEntry] {
         if node.content == .scalar("") { return [] }
         guard case .mapping(let entries) = node.content else {
-            throw self.failure("expected a mapping, such as {id: number}", line: node.line)
+            throw self.makeError("expected a mapping, such as {id: number}", line: node.line)
         }
         var seen: Set<String> = []
         let allowed = Set(known ?? [])
         for entry in entries {
             guard !entry.key.isEmpty, seen.insert(entry.key).inserted else {
-                throw self.failure("\"\(entry.key)\" is a duplicate or invalid name", line: entry.line)
+                throw self.makeError("\"\(entry.key)\" is a duplicate or invalid name", line: entry.line)
             }
             if let known, !allowed.contains(entry.key) {
-                throw self.unknown(what, name: entry.key, among: known, line: entry.line)
+                throw self.unknownNameError(what, name: entry.key, among: known, line: entry.line)
             }
         }
         return entries
     }
 
-    private func text(_ entry: YAMLEntry) throws(ClusterError) -> String {
+    private func readString(_ entry: YAMLEntry) throws(ClusterError) -> String {
         guard let text = entry.value.text else {
             let hint = "Put a template in quotes: \"{id}\""
-            throw self.failure("\(entry.key) must be a string", line: entry.line, hint: hint)
+            throw self.makeError("\(entry.key) must be a string", line: entry.line, hint: hint)
         }
         return text
     }
 
-    func mapping(_ root: YAMLNode) throws(ClusterError) -> ImportMapping {
+    func readMapping(_ root: YAMLNode) throws(ClusterError) -> ImportMapping {
         var mapping = ImportMapping(table: "", key: [])
         let settings = ["table", "key", "indexes", "from"]
-        for entry in try self.entries(root, of: "setting", among: settings) {
+        for entry in try self.readEntries(root, of: "setting", among: settings) {
             switch entry.key {
-            case "table": mapping.table = try self.text(entry)
-            case "key": mapping.key = try self.key(entry)
+            case "table": mapping.table = try self.readString(entry)
+            case "key": mapping.key = try self.readKeySchema(entry)
             case "indexes":
-                for index in try self.entries(entry.value) {
-                    mapping.indexes.append((index.key, try self.key(index)))
+                for index in try self.readEntries(entry.value) {
+                    mapping.indexes.append((index.key, try self.readKeySchema(index)))
                 }
             default:
                 let names = self.source.relations.map(\.name)
-                mapping.rules = try self.entries(entry.value, of: "table", among: names)
-                    .map(self.rule)
+                mapping.rules = try self.readEntries(entry.value, of: "table", among: names)
+                    .map(self.readRule)
             }
         }
         guard !mapping.table.isEmpty, !mapping.key.isEmpty, !mapping.rules.isEmpty else {
-            throw self.failure("a mapping needs table, key and from", line: root.line)
+            throw self.makeError("a mapping needs table, key and from", line: root.line)
         }
         return mapping
     }
 
-    private func key(_ entry: YAMLEntry) throws(ClusterError) -> ImportMapping.Key {
-        let parts = try self.entries(entry.value)
+    private func readKeySchema(_ entry: YAMLEntry) throws(ClusterError) -> ImportMapping.Key {
+        let parts = try self.readEntries(entry.value)
         guard 1...2 ~= parts.count else {
-            throw self.failure("a key must have one or two attributes", line: entry.line)
+            throw self.makeError("a key must have one or two attributes", line: entry.line)
         }
         return try parts.map { part throws(ClusterError) in
-            let name = try self.text(part)
+            let name = try self.readString(part)
             guard let type = ColumnType(rawValue: name)?.keyType else {
-                throw self.unknown("key type", name: name, among: ["string", "number", "binary"], line: part.line)
+                throw self.unknownNameError("key type", name: name, among: ["string", "number", "binary"], line: part.line)
             }
             return KeyAttribute(part.key, type)
         }
     }
 
-    private func rule(_ entry: YAMLEntry) throws(ClusterError) -> ImportMapping.Rule {
+    private func readRule(_ entry: YAMLEntry) throws(ClusterError) -> ImportMapping.Rule {
         var rule = ImportMapping.Rule(relation: entry.key)
         let relation = self.source.relations.first { $0.name == entry.key }
         // Any row of JSON may have a member that the first ones lack.
         let known = self.source.format.isJSON ? nil : relation?.columns.map(\.name)
-        for part in try self.entries(entry.value, of: "setting", among: ["add", "columns"]) {
+        for part in try self.readEntries(entry.value, of: "setting", among: ["add", "columns"]) {
             guard part.key == "add" else {
-                rule.columns = try self.entries(part.value, of: "column", among: known)
-                    .map(self.column)
+                rule.columns = try self.readEntries(part.value, of: "column", among: known)
+                    .map(self.readColumn)
                 continue
             }
-            for added in try self.entries(part.value) {
-                guard let template = ColumnTemplate(try self.text(added)) else {
-                    throw self.failure("a brace of \(added.key) is not closed", line: added.line)
+            for added in try self.readEntries(part.value) {
+                guard let template = ColumnTemplate(try self.readString(added)) else {
+                    throw self.makeError("a brace of \(added.key) is not closed", line: added.line)
                 }
                 for name in template.columns where name != ColumnTemplate.rowNumber {
                     guard let known, !known.contains(name) else { continue }
-                    throw self.unknown("column", name: name, among: known, line: added.line)
+                    throw self.unknownNameError("column", name: name, among: known, line: added.line)
                 }
                 rule.added.append((added.key, template))
             }
@@ -195,13 +195,13 @@ private struct MappingReader {
     }
 
     /// `born: string`, or `born: string as birthday`.
-    private func column(_ entry: YAMLEntry) throws(ClusterError) -> ImportMapping.Column {
-        let text = try self.text(entry)
+    private func readColumn(_ entry: YAMLEntry) throws(ClusterError) -> ImportMapping.Column {
+        let text = try self.readString(entry)
         let words = text.split(separator: " ", maxSplits: 2).map(String.init)
         let isRenamed = words.count == 3 && words[1] == "as"
         let name = isRenamed ? words[0] : text
         guard let type = ColumnType(rawValue: name) else {
-            throw self.unknown("type", name: name, among: ColumnType.allCases.map(\.rawValue), line: entry.line)
+            throw self.unknownNameError("type", name: name, among: ColumnType.allCases.map(\.rawValue), line: entry.line)
         }
         return ImportMapping.Column(name: entry.key, type: type, attribute: isRenamed ? words[2] : nil)
     }

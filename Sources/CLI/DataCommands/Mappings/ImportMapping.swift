@@ -33,7 +33,7 @@ public struct ImportMapping: Sendable {
 
     /// The `TableCreationParameters` for ImportTable.
     public var creationParameters: JSONValue {
-        func schema(_ key: Key) -> JSONValue {
+        func encodeKeySchema(_ key: Key) -> JSONValue {
             .array(
                 zip(key, ["HASH", "RANGE"] as [JSONValue]).map {
                     ["AttributeName": .string($0.text), "KeyType": $1]
@@ -46,7 +46,7 @@ public struct ImportMapping: Sendable {
         }
         var json: JSONValue = [
             "TableName": .string(self.table), "BillingMode": "PAY_PER_REQUEST",
-            "KeySchema": schema(self.key),
+            "KeySchema": encodeKeySchema(self.key),
             "AttributeDefinitions": .array(
                 attributes.map {
                     [
@@ -60,7 +60,7 @@ public struct ImportMapping: Sendable {
         json["GlobalSecondaryIndexes"] = .array(
             self.indexes.map {
                 [
-                    "IndexName": .string($0.name), "KeySchema": schema($0.key),
+                    "IndexName": .string($0.name), "KeySchema": encodeKeySchema($0.key),
                     "Projection": ["ProjectionType": "ALL"],
                 ]
             }
@@ -74,18 +74,18 @@ public struct ImportMapping: Sendable {
 extension ImportMapping {
     /// Creates a mapping without rules from an existing table's DescribeTable response.
     public init(described table: JSONValue) {
-        func key(_ json: JSONValue) -> Key {
-            json.list("KeySchema").compactMap { $0["AttributeName"]?.string }.map { name in
-                let code = table.list("AttributeDefinitions")
+        func decodeKeySchema(_ json: JSONValue) -> Key {
+            json.arrayMember("KeySchema").compactMap { $0["AttributeName"]?.string }.map { name in
+                let code = table.arrayMember("AttributeDefinitions")
                     .first { $0["AttributeName"]?.string == name }?["AttributeType"]?.string
                 let type = AttributeType(code: Array((code ?? "").utf8)).flatMap(ScalarKeyType.init)
                 return KeyAttribute(name, type ?? .string)
             }
         }
-        self.init(table: table["TableName"]?.string ?? "", key: key(table))
+        self.init(table: table["TableName"]?.string ?? "", key: decodeKeySchema(table))
         self.comment = "from the existing table"
-        self.indexes = (table.list("GlobalSecondaryIndexes") + table.list("LocalSecondaryIndexes"))
-            .map { ($0["IndexName"]?.string ?? "", key($0)) }
+        self.indexes = (table.arrayMember("GlobalSecondaryIndexes") + table.arrayMember("LocalSecondaryIndexes"))
+            .map { ($0["IndexName"]?.string ?? "", decodeKeySchema($0)) }
     }
 }
 

@@ -50,17 +50,17 @@ public struct RowConverter {
     /// Returns a row's item and key, or throws the reason that DynamoDB would reject it.
     ///
     /// The row's relation must have a rule. `number` is the row's number within that relation.
-    public func item(of row: Row, number: Int) throws(RowRejection) -> (key: ItemKey, item: Item) {
+    public func makeItem(from row: Row, number: Int) throws(RowRejection) -> (key: ItemKey, item: Item) {
         guard let rule = self.rules[row.relation] else { preconditionFailure("it is left out") }
         let cells = try row.cells.get()
-        func converted(_ name: [UInt8], _ value: AttributeValue, _ type: ColumnType)
+        func convertAttribute(_ name: [UInt8], _ value: AttributeValue, _ type: ColumnType)
             throws(RowRejection) -> AttributeValue?
         {
             guard 1...ItemLimits.attributeNameBytesMax ~= name.count else {
                 throw RowRejection("an attribute's name is empty or too long")
             }
             do throws(RowRejection) {
-                return try type.converted(type == .number ? self.ungrouped(value) : value)
+                return try type.convertValue(type == .number ? self.removingThousandsSeparators(value) : value)
             } catch {
                 throw RowRejection(
                     "\(String(utf8: name.prefix(60))): \(error.reason)",
@@ -72,18 +72,18 @@ public struct RowConverter {
         for cell in cells {
             let column = rule.columns[cell.name]
             let name = column?.name ?? Array(cell.name.utf8)
-            if let value = try converted(name, cell.value, column?.type ?? .any) {
+            if let value = try convertAttribute(name, cell.value, column?.type ?? .any) {
                 entries.append((name, value))
             }
         }
         // Inserting unsorted names would take quadratic time.
-        var map = AttributeMap(entries.sorted { ByteOrder.isLess($0.name, $1.name) })
+        var map = AttributeMap(entries.sorted { ByteComparison.isLess($0.name, $1.name) })
         for added in rule.added {
-            guard let text = added.template.filled(from: cells, number: number) else {
+            guard let text = added.template.expand(with: cells, rowNumber: number) else {
                 guard self.schema.isKey(added.name), map[added.name] == nil else { continue }
                 throw RowRejection("the key \(added.template.text) lacks a column")
             }
-            if let value = try converted(added.name, .string(text), added.type) {
+            if let value = try convertAttribute(added.name, .string(text), added.type) {
                 map[added.name] = value
             }
         }
@@ -92,19 +92,19 @@ public struct RowConverter {
         }
         let item = Item(map)
         guard !item.isTooLarge else { throw RowRejection("larger than 400 KB", found: "\(item.size) B") }
-        return (try self.key(of: item), item)
+        return (try self.validatedKey(of: item), item)
     }
 
     /// Applies `--decimal` to the text of a number.
-    private func ungrouped(_ value: AttributeValue) throws(RowRejection) -> AttributeValue {
+    private func removingThousandsSeparators(_ value: AttributeValue) throws(RowRejection) -> AttributeValue {
         guard let decimal = self.decimal, case .string(let text) = value else { return value }
-        guard let plain = CSVValue.ungrouped(CSVValue.trimmed(text[...]), decimal: decimal) else {
+        guard let plain = CSVValue.removingThousandsSeparators(CSVValue.trimmed(text[...]), decimal: decimal) else {
             throw RowRejection("not a number", found: String(utf8: text.prefix(60)))
         }
         return .string(Array(plain))
     }
 
-    private func key(of item: Item) throws(RowRejection) -> ItemKey {
+    private func validatedKey(of item: Item) throws(RowRejection) -> ItemKey {
         var owner = "the key"
         do throws(KeyError) {
             let key = try ItemKey(self.schema, from: item)
@@ -112,7 +112,7 @@ public struct RowConverter {
                 owner = index.name
                 for (position, attribute) in index.key.enumerated() {
                     guard let value = item[attribute.name] else { continue }
-                    _ = try ItemKey.keyBytes(value, attribute, isSortKey: position > 0)
+                    _ = try ItemKey.validatedKeyBytes(value, attribute, isSortKey: position > 0)
                 }
             }
             return key

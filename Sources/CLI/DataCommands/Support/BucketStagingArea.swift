@@ -13,8 +13,8 @@ final class BucketStagingArea {
     private var count = 0
 
     init(_ context: DataCommandContext) throws(ClusterError) {
-        let overview = try context.backupList()
-        self.bucket = try Self.openBucket(Self.bucket, overview, context)
+        let overview = try context.fetchBackupList()
+        self.bucket = try Self.openBucket(Self.bucket, settings: overview, context: context)
         // Several clusters may share one S3.
         let home = "\(context.cluster.controlPort)/"
         self.folder = home + "\(getpid())-\(ProcessTable.startTime(of: getpid()))"
@@ -30,16 +30,16 @@ final class BucketStagingArea {
     }
 
     /// Creates a bucket if needed, and returns its location: a folder, or `s3://NAME`.
-    static func ensureExists(bucket name: String, _ context: DataCommandContext) throws(ClusterError) -> String {
-        let overview = try context.backupList()
-        _ = try self.openBucket(name, overview, context)
+    static func ensureExists(bucket name: String, context: DataCommandContext) throws(ClusterError) -> String {
+        let overview = try context.fetchBackupList()
+        _ = try self.openBucket(name, settings: overview, context: context)
         return overview.s3 == nil ? overview.buckets + "/" + name : "s3://" + name
     }
 
     private static func openBucket(
         _ name: String,
-        _ overview: BackupList,
-        _ context: DataCommandContext
+        settings overview: BackupList,
+        context: DataCommandContext
     ) throws(ClusterError) -> any Bucket {
         let location = BucketLocation(
             folder: overview.buckets,
@@ -59,51 +59,51 @@ final class BucketStagingArea {
         do { return try work() } catch { throw ClusterError(error.message, hint: "") }
     }
 
-    /// Where ``add(_:)`` puts objects.
+    /// The key prefix of the objects that ``addObject(_:)`` writes.
     var items: String { self.folder + "/items/" }
 
     /// Adds an object under a key that preserves insertion order.
-    func add(_ bytes: [UInt8]) throws(ClusterError) {
+    func addObject(_ bytes: [UInt8]) throws(ClusterError) {
         self.count += 1
         let key = self.items + String(1_000_000 + self.count).dropFirst() + ".json"
         _ = try Self.mappingBucketErrors { () throws(BucketError) in try self.bucket.write(bytes, to: key) }
     }
 
     /// Copies all that it holds, each object as a file.
-    func copy(into target: String) throws(ClusterError) {
+    func downloadAll(to target: String) throws(ClusterError) {
         // Copy manifests last, so that their presence implies a complete export.
-        let objects = try self.objects()
-        for object in objects.filter(Self.isData) + objects.filter({ !Self.isData($0) }) {
+        let objects = try self.listObjects()
+        for object in objects.filter(Self.isDataFile) + objects.filter({ !Self.isDataFile($0) }) {
             let path = target + object.key.dropFirst(self.folder.count)
-            try? Files.createDirectory(Files.directory(of: path))
+            try? Files.createDirectory(Files.parentDirectory(of: path))
             let file = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o644)
-            guard file >= 0 else { throw ImportInput.failure("write", path) }
+            guard file >= 0 else { throw ImportInput.fileError(operation: "write", path: path) }
             defer { close(file) }
-            try self.copy(object, to: file, named: path)
+            try self.downloadObject(object, to: file, named: path)
         }
     }
 
     /// Returns the staged export's data files, concatenated.
-    func data() throws(ClusterError) -> ImportInput {
-        guard let file = tmpfile().map(fileno) else { throw ImportInput.failure("write", "in /tmp") }
-        for object in try self.objects() where Self.isData(object) {
-            try Interrupt.check()
-            try self.copy(object, to: file, named: "in /tmp")
+    func concatenateDataFiles() throws(ClusterError) -> ImportInput {
+        guard let file = tmpfile().map(fileno) else { throw ImportInput.fileError(operation: "write", path: "in /tmp") }
+        for object in try self.listObjects() where Self.isDataFile(object) {
+            try InterruptSignal.throwIfReceived()
+            try self.downloadObject(object, to: file, named: "in /tmp")
         }
         return ImportInput("the export", open: file)
     }
 
-    func remove() {
-        for object in (try? self.objects()) ?? [] { try? self.bucket.remove(object.key) }
+    func removeAllObjects() {
+        for object in (try? self.listObjects()) ?? [] { try? self.bucket.remove(object.key) }
     }
 
-    private static func isData(_ object: StoredObject) -> Bool { object.key.hasSuffix(".gz") }
+    private static func isDataFile(_ object: StoredObject) -> Bool { object.key.hasSuffix(".gz") }
 
-    private func objects() throws(ClusterError) -> [StoredObject] {
+    private func listObjects() throws(ClusterError) -> [StoredObject] {
         try Self.mappingBucketErrors { () throws(BucketError) in try self.bucket.list(prefix: self.folder + "/") }
     }
 
-    private func copy(_ object: StoredObject, to file: Int32, named path: String)
+    private func downloadObject(_ object: StoredObject, to file: Int32, named path: String)
         throws(ClusterError)
     {
         var offset = 0
@@ -111,7 +111,7 @@ final class BucketStagingArea {
             let piece = try Self.mappingBucketErrors { () throws(BucketError) in
                 try self.bucket.read(object, from: offset)
             }
-            guard Files.write(piece, to: file) else { throw ImportInput.failure("write", path) }
+            guard Files.write(piece, to: file) else { throw ImportInput.fileError(operation: "write", path: path) }
             offset += piece.count
         }
     }

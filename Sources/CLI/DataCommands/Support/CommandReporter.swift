@@ -18,7 +18,7 @@ final class CommandReporter {
 
     init(_ command: ParsedCommand, _ console: Console) {
         self.console = console
-        self.isJSON = command.has("--json")
+        self.isJSON = command.hasOption("--json")
     }
 
     var style: TextStyle { self.usesStandardError ? self.console.errorStyle : self.console.style }
@@ -29,14 +29,14 @@ final class CommandReporter {
     }
 
     /// Prints the final result if `--json` is set.
-    func printResult(_ json: JSONValue) { if self.isJSON { self.write(json.pretty() + "\n") } }
+    func printResult(_ json: JSONValue) { if self.isJSON { self.write(json.prettyPrinted() + "\n") } }
 
     func printError(_ error: ClusterError) {
         self.clearProgress()
         // An empty message means a closed pipe, as with `| head`, which needs no report.
         guard !error.message.isEmpty else { return }
         self.printResult(["error": .string(error.message), "hint": .string(error.hint)])
-        self.console.error(error.message, hint: error.hint)
+        self.console.printError(error.message, hint: error.hint)
     }
 
     /// Overwrites one line on a terminal, and otherwise prints a line periodically.
@@ -48,7 +48,7 @@ final class CommandReporter {
         self.clearProgress()
         self.isProgressShown = self.isTerminal
         let line = "  " + Escape.terminal(text(), max: .max)
-        let shown = CellText.truncated(line, to: (self.console.style.width ?? 80) - 1)
+        let shown = TerminalText.truncated(line, to: (self.console.style.width ?? 80) - 1)
         self.console.printToStandardError(self.isTerminal ? shown : shown + "\n")
     }
 
@@ -76,23 +76,23 @@ struct Stopwatch {
 
     var milliseconds: JSONValue { .integer(self.elapsed / 1_000_000) }
 
-    func perSecond(_ count: Int) -> Int { Int(Double(count) * 1e9 / Double(max(1, self.elapsed))) }
+    func ratePerSecond(_ count: Int) -> Int { Int(Double(count) * 1e9 / Double(max(1, self.elapsed))) }
 
     /// Returns `in 1.2 s`, followed by the rate if the count is large enough to be meaningful.
-    func text(_ count: Int = 0) -> String {
+    func formatElapsed(itemCount count: Int = 0) -> String {
         "in " + DisplayFormat.duration(self.elapsed)
-            + (count < 1_000 ? "" : ", \(self.perSecond(count)) per second")
+            + (count < 1_000 ? "" : ", \(self.ratePerSecond(count)) per second")
     }
 }
 
-extension Interrupt {
+extension InterruptSignal {
     /// Throws if the user has interrupted; use it only before anything has changed.
-    static func check() throws(ClusterError) {
+    static func throwIfReceived() throws(ClusterError) {
         if self.wasReceived { throw ClusterError("interrupted", hint: "Nothing has changed.") }
     }
 }
 
 extension JSONValue {
     /// A member's text; empty where there is none.
-    func text(_ name: String) -> String { self[name]?.string ?? "" }
+    func stringMember(_ name: String) -> String { self[name]?.string ?? "" }
 }

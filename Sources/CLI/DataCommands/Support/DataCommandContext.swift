@@ -17,9 +17,9 @@ struct DataCommandContext {
         var region: String
         var json: JSONValue
 
-        var name: String { self.json.text("TableName") }
+        var name: String { self.json.stringMember("TableName") }
         var regions: [String] {
-            let replicas = self.json.list("Replicas").map { $0.text("RegionName") }
+            let replicas = self.json.arrayMember("Replicas").map { $0.stringMember("RegionName") }
             return [self.region] + replicas.filter { $0 != self.region }
         }
     }
@@ -31,13 +31,13 @@ struct DataCommandContext {
     init(_ command: ParsedCommand, _ reporter: CommandReporter) throws(ClusterError) {
         self.command = command
         self.reporter = reporter
-        self.cluster = try ClusterDirectory.running(named: command.value("--cluster"))
-        try self.check(regions: command.values("--region"))
+        self.cluster = try ClusterDirectory.runningCluster(named: command.optionValue("--cluster"))
+        try self.checkRegionsExist(command.optionValues("--region"))
     }
 
     var regions: [String] { self.cluster.regions.map(\.name) }
 
-    func check(regions: [String]) throws(ClusterError) {
+    func checkRegionsExist(_ regions: [String]) throws(ClusterError) {
         guard let name = regions.first(where: { !self.regions.contains($0) }) else { return }
         let known = self.regions.joined(separator: ", ")
         throw ClusterError("there is no region \(name)", hint: "Regions are \(known).")
@@ -49,8 +49,8 @@ struct DataCommandContext {
     }
 
     /// The command that shows a table's items.
-    func selectCommand(for table: String, in region: String) -> String {
-        self.commandLine("sql", "SELECT * FROM " + StatementText.quoted(table))
+    func sqlSelectCommand(for table: String, in region: String) -> String {
+        self.commandLine("sql", "SELECT * FROM " + StatementText.quoteIdentifier(table))
             + (region == self.regions.first ? "" : " --region " + region)
     }
 
@@ -64,8 +64,8 @@ struct DataCommandContext {
     ) -> Result<JSONValue, DynamoDBError> {
         let port = self.cluster.regions.first { $0.name == region }?.port ?? 0
         let request = HTTPRequestBuilder.dynamoDB(operation, host: "127.0.0.1:\(port)")
-            .bytes(body: body.serialized())
-        guard let response = try? BlockingConnection(port: port).exchange(request, timeoutMilliseconds: milliseconds)
+            .serialize(body: body.serialized())
+        guard let response = try? BlockingConnection(port: port).sendAndReceive(request, timeoutMilliseconds: milliseconds)
         else {
             return .failure(.noResponse)
         }
@@ -76,7 +76,7 @@ struct DataCommandContext {
     }
 
     /// Sends a request and throws on failure; `hints` maps exception names to advice.
-    @discardableResult func call(
+    @discardableResult func callOperation(
         _ operation: String,
         _ body: JSONValue,
         in region: String,
@@ -93,12 +93,12 @@ struct DataCommandContext {
         }.get()
     }
 
-    func isServing(_ region: String) -> Bool {
+    func isRegionAvailable(_ region: String) -> Bool {
         (try? self.send("ListTables", ["Limit": 1], in: region, timeout: 10_000).get()) != nil
     }
 
     /// Describes a table; nil if it does not exist in the region.
-    func describe(_ name: String, in region: String) throws(ClusterError) -> Table? {
+    func describeTable(_ name: String, in region: String) throws(ClusterError) -> Table? {
         let body: JSONValue = ["TableName": .string(name)]
         switch self.send("DescribeTable", body, in: region, timeout: 10_000) {
         case .success(let json): return Table(region: region, json: json["Table"] ?? .null)
@@ -113,16 +113,16 @@ struct DataCommandContext {
     }
 
     /// Describes a table in the `--region`, or else in the first available region that has it.
-    func table(_ name: String) throws(ClusterError) -> Table {
-        try self.table(name, among: self.command.value("--region").map { [$0] } ?? self.regions)
+    func findTable(_ name: String) throws(ClusterError) -> Table {
+        try self.findTable(name, among: self.command.optionValue("--region").map { [$0] } ?? self.regions)
     }
 
-    func table(_ name: String, among regions: [String]) throws(ClusterError) -> Table {
+    func findTable(_ name: String, among regions: [String]) throws(ClusterError) -> Table {
         var firstError: ClusterError?
         for region in regions {
-            try Interrupt.check()
+            try InterruptSignal.throwIfReceived()
             do {
-                if let table = try self.describe(name, in: region) { return table }
+                if let table = try self.describeTable(name, in: region) { return table }
             } catch {
                 firstError = firstError ?? error
             }
@@ -138,7 +138,7 @@ struct DataCommandContext {
             }
             names += pages.names
         }
-        let near = Suggestion.nearest(to: name, among: names).map { "Did you mean \"\($0)\"? " }
+        let near = SpellingSuggestion.nearest(to: name, among: names).map { "Did you mean \"\($0)\"? " }
         throw ClusterError(
             "there is no table \(name)" + (regions.count == 1 ? " in \(regions[0])" : ""),
             hint: (near ?? "") + "\(self.commandLine("status")) lists them."
@@ -148,19 +148,19 @@ struct DataCommandContext {
     // MARK: The supervisor
 
     /// Returns the PITR windows, backups and jobs.
-    func backupList(table: String? = nil, region: String? = nil) throws(ClusterError) -> BackupList {
+    func fetchBackupList(table: String? = nil, region: String? = nil) throws(ClusterError) -> BackupList {
         try ControlClient(cluster: self.cluster)
             .call(SupervisorAPI.backups, .init { ($0.table, $0.region) = (table, region) }).value
     }
 
     /// Polls until there is a result; nil after Ctrl-C.
-    func wait<Found>(
+    func pollForResult<Found>(
         _ check: () throws(ClusterError) -> Found?
     ) throws(ClusterError) -> Found? {
         var pause: Int32 = 10
         while true {
             if let found = try check() { return found }
-            guard !Interrupt.wasReceived else { return nil }
+            guard !InterruptSignal.wasReceived else { return nil }
             poll(nil, 0, pause)
             pause = min(pause + 10, 200)
         }
@@ -169,8 +169,8 @@ struct DataCommandContext {
     /// Shows a job's progress until it succeeds or fails; nil after Ctrl-C.
     func followJob(_ arn: String, activity doing: String) throws(ClusterError) -> BackupList.Job? {
         let stopwatch = Stopwatch()
-        return try self.wait { () throws(ClusterError) in
-            guard let job = try self.backupList().jobs.last(where: { $0.arn == arn })
+        return try self.pollForResult { () throws(ClusterError) in
+            guard let job = try self.fetchBackupList().jobs.last(where: { $0.arn == arn })
             else {
                 throw ClusterError(
                     "the supervisor has no record of \(arn)",
@@ -179,7 +179,7 @@ struct DataCommandContext {
             }
             guard job.isInFlight else { return job }
             let items = job.progress?["items"]?.int ?? 0
-            self.reporter.showProgress("\(doing): \(job.progressText), \(stopwatch.text(items))")
+            self.reporter.showProgress("\(doing): \(job.progressText), \(stopwatch.formatElapsed(itemCount: items))")
             return nil
         }
     }

@@ -31,14 +31,14 @@ public struct CostCommand {
     }
 
     private func run() throws -> Int32 {
-        let request = try self.request()
-        let prices = try self.prices()
-        let (name, json) = try self.command.positional(0).map(Self.recordedTraffic) ?? self.fetchTraffic(request)
+        let request = try self.makeTrafficRequest()
+        let prices = try self.loadPrices()
+        let (name, json) = try self.command.positional(at: 0).map(Self.loadRecordedTraffic) ?? self.fetchTraffic(request)
         guard let observation = UsageObservation(json) else {
             throw ClusterError("the traffic of \(name) cannot be read", hint: "")
         }
         let bill = Bill(observation, prices)
-        if self.command.has("--json") {
+        if self.command.hasOption("--json") {
             self.console.print(bill.json)
         } else {
             self.console.print(CostView(bill, of: name, self.console.style).text)
@@ -46,17 +46,17 @@ public struct CostCommand {
         return ExitCode.success
     }
 
-    private func request() throws(UsageError) -> SupervisorAPI.TrafficRequest {
-        if let run = self.command.positional(0),
-            let option = ["--since", "--cluster"].first(where: self.command.has)
+    private func makeTrafficRequest() throws(UsageError) -> SupervisorAPI.TrafficRequest {
+        if let run = self.command.positional(at: 0),
+            let option = ["--since", "--cluster"].first(where: self.command.hasOption)
         {
             throw UsageError(
                 "\(option) applies to a running cluster, not to the run \(run)",
                 hint: "Leave out one of them."
             )
         }
-        guard let text = self.command.value("--since") else { return .init() }
-        guard let span = try? Quantity.duration(text), span >= 1_000_000_000 else {
+        guard let text = self.command.optionValue("--since") else { return .init() }
+        guard let span = try? Quantity.parseDuration(text), span >= 1_000_000_000 else {
             throw UsageError(
                 "--since \(text) is not a duration of 1s or more",
                 hint: "For example: --since 10m"
@@ -66,17 +66,17 @@ public struct CostCommand {
     }
 
     /// Loads the prices; later files override earlier ones and the built-in list.
-    private func prices() throws(ClusterError) -> PriceList {
+    private func loadPrices() throws(ClusterError) -> PriceList {
         var list = PriceList.builtIn
-        for path in self.command.values("--prices") {
+        for path in self.command.optionValues("--prices") {
             let hint =
                 "Use AWS's offer file for AmazonDynamoDB, or a JSON file with the key regions."
             let file = try TextFile.read(path, limit: Self.priceLimit)
             do throws(PriceFileError) {
-                list = try PriceList(file: file.bytes).overriding(list)
+                list = try PriceList(file: file.bytes).fillingGaps(from: list)
             } catch {
                 // A syntax error has a line and a column.
-                do { _ = try file.json() } catch {
+                do { _ = try file.parseJSON() } catch {
                     throw ClusterError(error.description, hint: hint)
                 }
                 throw ClusterError("\(path) \(error.message)", hint: hint)
@@ -90,7 +90,7 @@ public struct CostCommand {
     ) throws(ClusterError) -> (name: String, json: JSONValue) {
         let cluster: ClusterState
         do throws(ClusterError) {
-            cluster = try ClusterDirectory.running(named: self.command.value("--cluster"))
+            cluster = try ClusterDirectory.runningCluster(named: self.command.optionValue("--cluster"))
         } catch {
             guard let run = RunDirectory.latest(nil, where: { Files.exists($0.traffic) }) else {
                 throw error
@@ -102,7 +102,7 @@ public struct CostCommand {
         return (cluster.name, reply.json)
     }
 
-    private static func recordedTraffic(_ word: String) throws(ClusterError) -> (name: String, json: JSONValue)
+    private static func loadRecordedTraffic(_ word: String) throws(ClusterError) -> (name: String, json: JSONValue)
     {
         guard let run = RunDirectory.latest(word, where: { Files.exists($0.traffic) }) else {
             guard RunDirectory.latest(word) != nil else { throw RunDirectory.notFoundError(for: word) }
@@ -111,6 +111,6 @@ public struct CostCommand {
                 hint: "Only runs on real processes record traffic; simulated runs do not."
             )
         }
-        return (run.folder, try RunDirectory.read(run.traffic))
+        return (run.folder, try RunDirectory.readJSON(at: run.traffic))
     }
 }

@@ -30,7 +30,7 @@ struct CostView {
                 + "  Send some requests, or price a cluster's idle time: atoll cost --since "
                 + "1m\n"
         }
-        let verdicts = self.bill.tables.map(self.recommendation).joined()
+        let verdicts = self.bill.tables.map(self.renderRecommendation).joined()
         return [self.headline, self.lines, self.alternatives, verdicts, self.caches, self.notes]
             .filter { !$0.isEmpty }.joined(separator: "\n")
     }
@@ -39,7 +39,7 @@ struct CostView {
         let seen = self.bill.observation
         var text =
             "\(self.style.bold(self.name)): \(self.style.bold(self.bill.total.text)) a month, "
-        text += "extrapolated to 730 hours from the \(Self.time(seen.seconds)) observed\n"
+        text += "extrapolated to 730 hours from the \(Self.formatSeconds(seen.seconds)) observed\n"
         if seen.scaleFactor != 1 {
             text +=
                 "  the cluster is scaled down: each request stands for \(seen.scaleFactor.displayText); "
@@ -99,7 +99,7 @@ struct CostView {
                     let mark = isSet && plan == bill.plan ? "now: " : ""
                     return .number(found.map { mark + $0.total.text } ?? "–")
                 }
-                let name = tableClass == .standard ? self.title(of: bill) : ""
+                let name = tableClass == .standard ? self.tableTitle(for: bill) : ""
                 table.addRow([.plain(name), .plain(tableClass.text)] + cells)
             }
         }
@@ -107,18 +107,18 @@ struct CostView {
     }
 
     /// Returns a table's name, with its region if the name is ambiguous.
-    private func title(of table: TableBill) -> String {
+    private func tableTitle(for table: TableBill) -> String {
         let hasNamesake = self.nameCounts[table.name, default: 0] > 1
         return table.name + (hasNamesake ? " in \(table.lines[0].resource.name.region)" : "")
     }
 
-    private func recommendation(_ table: TableBill) -> String {
+    private func renderRecommendation(_ table: TableBill) -> String {
         guard let point = table.breakEvens.last else { return "" }
         let capacity =
             point.plan == .provisionedAsSet ? "its capacity" : "the capacity for its peak"
-        var text = "\(self.title(of: table)): \(point.isCheaper ? "provisioned" : "on demand")"
-        text += " is cheaper. It uses \(Self.percent(point.utilisation)) of \(capacity), "
-        text += "and provisioned breaks even at \(Self.percent(point.threshold))"
+        var text = "\(self.tableTitle(for: table)): \(point.isCheaper ? "provisioned" : "on demand")"
+        text += " is cheaper. It uses \(Self.formatPercent(point.utilisation)) of \(capacity), "
+        text += "and provisioned breaks even at \(Self.formatPercent(point.threshold))"
         if let rate = point.rate {
             text += ":\n  at \(rate.reads.displayText) read and \(rate.writes.displayText) write units "
             text += "per second, across all replicas and indexes"
@@ -150,7 +150,7 @@ struct CostView {
     }
 
     private func actualDaxSavings(_ cache: CacheBill) -> String {
-        let cost = "\(cache.cost.text) for \(DisplayFormat.count(cache.nodes, "node"))"
+        let cost = "\(cache.cost.text) for \(DisplayFormat.pluralize(cache.nodes, "node"))"
         guard cache.readUnits > 0 else { return "DAX in \(cache.region): \(cost), and no reads.\n" }
         var text = "DAX in \(cache.region)"
         if (cache.cost + cache.saved).isComplete {
@@ -167,7 +167,7 @@ struct CostView {
     private func potentialDaxSavings(_ cache: CacheBill) -> String {
         guard let from = cache.breakEvenRate, let share = cache.breakEvenHitRatio else { return "" }
         let verdict = share <= 1 ? "could save money" : "would not save money"
-        let rate = share <= 1 ? ": a hit rate of \(Self.percent(share)) or more" : ""
+        let rate = share <= 1 ? ": a hit rate of \(Self.formatPercent(share)) or more" : ""
         return "DAX in \(cache.region) \(verdict): \(cache.cost.text) for \(cache.nodes) nodes; it "
             + "would save \(cache.savedAtMost.text) at most, if every read were an "
             + "eventually consistent hit.\n  To break even, hits must serve \(from.displayText) "
@@ -185,7 +185,7 @@ struct CostView {
         }
         lines.append(
             "US dollars, without free tier, reservations, backups and taxes. "
-                + "A peak is the busiest \(Self.time(self.bill.observation.peakSeconds))."
+                + "A peak is the busiest \(Self.formatSeconds(self.bill.observation.peakSeconds))."
         )
         if !self.shownCaches.isEmpty {
             lines.append(
@@ -203,11 +203,11 @@ struct CostView {
             + all.unpriced.sorted().joined(separator: ", ") + ": supply them with --prices\n"
     }
 
-    private static func time(_ seconds: Double) -> String {
+    private static func formatSeconds(_ seconds: Double) -> String {
         DisplayFormat.duration(UInt64(min(seconds, 1e9) * 1e9))
     }
 
-    private static func percent(_ share: Double) -> String { (share * 100).displayText + " %" }
+    private static func formatPercent(_ share: Double) -> String { (share * 100).displayText + " %" }
 }
 
 extension CostAmount {
@@ -216,7 +216,7 @@ extension CostAmount {
         guard self.isComplete || self.dollars > 0 else { return "?" }
         let sign = (self.isComplete ? "" : "≥") + (self.isUnchecked ? "~" : "")
         guard self.dollars >= 0.005 || self.dollars == 0 || !self.isComplete else { return "<$0.01" }
-        return sign + "$" + self.dollars.text(decimals: 2)
+        return sign + "$" + self.dollars.formatFixedPoint(decimals: 2)
     }
 }
 
@@ -224,16 +224,16 @@ extension Double {
     /// The number for display, with one decimal if it is below 100.
     fileprivate var displayText: String {
         if self > 0, self < 0.05 { return "<0.1" }
-        let text = self.text(decimals: self < 100 ? 1 : 0)
+        let text = self.formatFixedPoint(decimals: self < 100 ? 1 : 0)
         return text.hasSuffix(".0") ? String(text.dropLast(2)) : text
     }
 
-    fileprivate func text(decimals: Int) -> String {
+    fileprivate func formatFixedPoint(decimals: Int) -> String {
         let scale = (0..<decimals).reduce(UInt64(1)) { scale, _ in scale * 10 }
         guard let whole = UInt64(exactly: (self * Double(scale)).rounded()) else {
             return "\(self)"
         }
         let fraction = String(whole % scale + scale).dropFirst()
-        return DisplayFormat.grouped(whole / scale) + (decimals > 0 ? "." + fraction : "")
+        return DisplayFormat.groupThousands(whole / scale) + (decimals > 0 ? "." + fraction : "")
     }
 }

@@ -63,20 +63,20 @@ extension ExperimentPlan {
     }
 }
 
-extension PlanReader {
+extension ExperimentReader {
     /// The keys `consistency` and `witness`.
     mutating func readConsistency(_ fields: YAMLFields, into plan: inout ExperimentPlan) {
         let node = fields["consistency"]
-        plan.consistency = self.choice(node, of: "consistency", Consistency.Choice.self)
+        plan.consistency = self.readEnum(node, of: "consistency", as: Consistency.Choice.self)
         if let line = fields["witness"]?.line,
-            let name = self.text(fields["witness"], of: "witness", allowed: "a region"),
+            let name = self.readString(fields["witness"], of: "witness", allowed: "a region"),
             self.checkRegion(name, among: plan.topology.regions.map(\.name), line: line)
         {
             plan.witness = name
-            if node == nil { self.report(line, "witness requires consistency: strong") }
+            if node == nil { self.reportError(line: line, "witness requires consistency: strong") }
         }
         if plan.consistency?.kinds.contains(.strong) == true, let why = plan.mrscBlocker {
-            self.report(node?.line, why)
+            self.reportError(line: node?.line, why)
         }
     }
 }

@@ -5,7 +5,7 @@ import Topology
 
 /// Reads a `deliver` step, which takes the arguments of `atoll deliver`.
 enum DeliverStepParser {
-    static func request(_ text: String, _ topology: Topology) throws(LineError) -> DeliverRequest {
+    static func parse(_ text: String, topology: Topology) throws(LineError) -> DeliverRequest {
         let usage = LineError(
             message: "write deliver --next, deliver --all or deliver ID; the first two accept "
                 + "--table, --from and --to"
@@ -15,16 +15,16 @@ enum DeliverStepParser {
             case .run(let command)? = try? ArgumentParser(commands: CommandCatalog.all).parse(arguments)
         else { throw usage }
         let request = DeliverRequest {
-            ($0.ids, $0.table) = (command.positionals, command.value("--table"))
-            ($0.next, $0.all) = (command.has("--next"), command.has("--all"))
-            ($0.source, $0.destination) = (command.value("--from"), command.value("--to"))
+            ($0.ids, $0.table) = (command.positionals, command.optionValue("--table"))
+            ($0.next, $0.all) = (command.hasOption("--next"), command.hasOption("--all"))
+            ($0.source, $0.destination) = (command.optionValue("--from"), command.optionValue("--to"))
         }
         guard [!request.ids.isEmpty, request.next, request.all].count(where: { $0 }) == 1 else {
             throw usage
         }
         let regions = topology.regions.map(\.name)
         if let source = request.source, !regions.contains(source) {
-            throw .unknown("region", source, among: regions, heading: "regions are")
+            throw .unknownName(kind: "region", source, among: regions, heading: "regions are")
         }
         return request
     }

@@ -22,7 +22,7 @@ public struct ExperimentPlan: Sendable {
             case run
             /// An FIS template, whose faults are recorded as separate steps when they start.
             case template(FISTemplateFile)
-            case table(TableStep)
+            case table(TableOperationStep)
             /// Moves the load's clients from one region to another.
             case failOver(from: String, to: String)
             /// A routing control of the global endpoint is switched.
@@ -64,7 +64,7 @@ public struct ExperimentPlan: Sendable {
             return outage.region
         }
 
-        var table: TableStep? { if case .table(let step) = self.action { step } else { nil } }
+        var table: TableOperationStep? { if case .table(let step) = self.action { step } else { nil } }
 
         var failover: (from: String, to: String)? {
             if case .failOver(let from, let to) = self.action { (from, to) } else { nil }
@@ -97,7 +97,7 @@ public struct ExperimentPlan: Sendable {
     /// A shell command that prepares the run and is not measured.
     var setup: String?
     public var traffic: Traffic?
-    var probe: ProbePlan?
+    var probe: ProbeSettings?
     /// The replication delay that the file or the command line put in place of the topology's.
     var chosenReplication: ReplicationDelay?
     /// Whether the run waits for its program to exit.
@@ -207,7 +207,7 @@ public struct LoadPlan: Equatable, Sendable {
 }
 
 /// Bounds of experiment files.
-enum PlanLimits {
+enum ExperimentLimits {
     static let stepsMax = 1_000
     /// The length limit of all other lists.
     static let listMax = 100

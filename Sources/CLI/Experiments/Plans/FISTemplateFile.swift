@@ -31,17 +31,17 @@ public struct FISTemplateFile: Equatable, Sendable {
         guard let file = try? TextFile(path, limit: self.limit) else { return nil }
         let found: JSONValue?
         do {
-            found = try ExperimentTemplateReader.request(in: file, home: home ?? "us-east-1")
+            found = try ExperimentTemplateReader.readTemplate(in: file, home: home ?? "us-east-1")
         } catch {
             throw TopologyError(error)
         }
         guard var request = found else { return nil }
         // AWS's console scenarios leave the role empty, and Atoll never assumes it.
         if request["roleArn"]?.string ?? "" == "" {
-            request["roleArn"] = .string("arn:aws:iam::\(OwnAccount.id):role/atoll")
+            request["roleArn"] = .string("arn:aws:iam::\(EmulatedAccount.id):role/atoll")
         }
         do throws(ServiceFailure) {
-            let minute = try FISDurations.minuteLength(request["tags"]?[FISDurations.minuteTag]?.string)
+            let minute = try FISDurations.parseMinuteLength(request["tags"]?[FISDurations.minuteTag]?.string)
             return FISTemplateFile(request: request, template: try ExperimentTemplate(request), minute: minute)
         } catch {
             throw TopologyError(diagnostics: [TopologyDiagnostic(path: path, message: error.message)])
@@ -51,7 +51,7 @@ public struct FISTemplateFile: Equatable, Sendable {
     /// The template's duration if no action is skipped.
     var duration: Nanoseconds { self.template.seconds * self.minute / 60 }
 
-    func step(at time: Nanoseconds, text: String) -> ExperimentPlan.Step {
+    func makeStep(at time: Nanoseconds, text: String) -> ExperimentPlan.Step {
         ExperimentPlan.Step(at: time, text: text, action: .template(self), duration: self.duration)
     }
 }
@@ -59,23 +59,23 @@ public struct FISTemplateFile: Equatable, Sendable {
 extension ExperimentPlan {
     private static let loadRate = 20
 
-    /// A whole experiment around a template; `regions` are those of a cluster that runs already.
+    /// A whole experiment around a template; `chooseRegions` are those of a cluster that runs already.
     static func fromTemplate(
         _ file: FISTemplateFile,
         at path: String,
         regions: [String]?,
         hasProgram: Bool
     ) throws(TopologyError) -> ExperimentPlan {
-        let names = if let regions { regions } else { try self.regions(for: file) }
-        let text = PlanReader.topology(of: names)
+        let names = if let regions { regions } else { try self.chooseRegions(for: file) }
+        let text = ExperimentReader.makeTopologyYAML(regions: names)
         var plan = ExperimentPlan(
-            name: PlanReader.name(of: path),
+            name: ExperimentReader.experimentName(forPath: path),
             title: file.template.description,
             directory: Files.currentDirectory,
             topology: try Topology(yaml: text, path: path, defaultName: "experiment"),
             topologyText: text
         )
-        plan.steps = [file.step(at: .seconds(2), text: path)]
+        plan.steps = [file.makeStep(at: .seconds(2), text: path)]
         plan.expectations = [Expectation("lost = 0", MetricSelector(.lost), .equal, 0)]
         if hasProgram {
             plan.expectations = Self.defaultProgramExpectations
@@ -90,7 +90,7 @@ extension ExperimentPlan {
     }
 
     /// Returns the template's home region, those that it names, and defaults up to at least two.
-    private static func regions(for file: FISTemplateFile) throws(TopologyError) -> [String] {
+    private static func chooseRegions(for file: FISTemplateFile) throws(TopologyError) -> [String] {
         let usual = try Topology.load(nameOrPath: StartCommand.defaultTopology).regions.map(\.name)
         let named = file.template.otherRegions
         let own = file.region ?? file.template.region ?? usual.first { !named.contains($0) }
@@ -102,13 +102,13 @@ extension ExperimentPlan {
     }
 
     /// Applies command-line options to every template; returns false if there is none.
-    mutating func setTemplates(region: String?, minute: Nanoseconds?) -> Bool {
+    mutating func configureFISTemplates(region: String?, minute: Nanoseconds?) -> Bool {
         var hasAny = false
         for (index, step) in self.steps.enumerated() {
             guard case .template(var file) = step.action else { continue }
             file.region = region
             file.minute = minute ?? file.minute
-            self.steps[index] = file.step(at: step.at, text: step.text)
+            self.steps[index] = file.makeStep(at: step.at, text: step.text)
             hasAny = true
         }
         return hasAny

@@ -6,15 +6,15 @@ struct LineError: Error {
     var message: String
 
     /// Describes an unknown word; `heading` introduces the list of known ones.
-    static func unknown(
-        _ what: String,
+    static func unknownName(
+        kind what: String,
         _ word: String,
         among known: [String],
         heading: String
     ) -> LineError {
         let list = "; \(heading) " + known.joined(separator: ", ")
-        let hint = Suggestion.suffix(for: word, among: known, otherwise: list)
-        return LineError(message: "unknown \(what) \(PlanReader.quoted(word))\(hint)")
+        let hint = SpellingSuggestion.didYouMeanSuffix(for: word, among: known, otherwise: list)
+        return LineError(message: "unknown \(what) \(ExperimentReader.quoted(word))\(hint)")
     }
 }
 

@@ -27,7 +27,7 @@ struct PlannedAlarm: Sendable {
     ///
     /// With `hasOneTable`, any table name matches the run's only table.
     func timeInAlarm(_ measures: RunMeasurements, hasOneTable: Bool) -> MetricReading {
-        var samples = self.samples(measures, hasOneTable: hasOneTable)[...]
+        var samples = self.latencySamples(measures, hasOneTable: hasOneTable)[...]
         guard !samples.isEmpty else {
             return .unknown(
                 "the alarm's metric had no data: the table replicated no write between "
@@ -35,12 +35,12 @@ struct PlannedAlarm: Sendable {
             )
         }
         let (start, faultSpan) = (measures.span.from, measures.faultSpan)
-        func wall(_ time: HistoryTime) -> WallTime {
+        func toWallTime(_ time: HistoryTime) -> WallTime {
             WallTime(nanoseconds: Self.epoch.nanoseconds + time - start)
         }
         var cloudWatch = CloudWatch(region: self.region)
         do throws(ServiceFailure) {
-            try cloudWatch.put(self.definition, at: Self.epoch)
+            try cloudWatch.putAlarm(self.definition, at: Self.epoch)
         } catch {
             return .unknown(error.message)
         }
@@ -50,9 +50,9 @@ struct PlannedAlarm: Sendable {
             while let sample = samples.first, sample.at < now {
                 samples.removeFirst()
                 let tally = StatisticSet(sample.milliseconds)
-                cloudWatch.record(tally, of: sample.metric, unit: "Milliseconds", at: wall(sample.at))
+                cloudWatch.recordSamples(tally, of: sample.metric, unit: "Milliseconds", at: toWallTime(sample.at))
             }
-            _ = cloudWatch.advance(to: wall(now))
+            _ = cloudWatch.advance(to: toWallTime(now))
             guard cloudWatch.alarm(named: self.definition.name)?.state == .alarm else { continue }
             let (from, until) = (max(now, faultSpan.from), min(now + Self.second, faultSpan.until))
             guard from < until else { continue }
@@ -69,12 +69,12 @@ struct PlannedAlarm: Sendable {
     }
 
     /// Returns the latency samples, oldest first.
-    private func samples(_ measures: RunMeasurements, hasOneTable: Bool) -> [Sample] {
+    private func latencySamples(_ measures: RunMeasurements, hasOneTable: Bool) -> [Sample] {
         Set(self.definition.metrics).sorted().flatMap { metric in
             let table = hasOneTable ? nil : metric["TableName"]
             return
                 measures
-                .latencies(from: self.region, to: metric["ReceivingRegion"] ?? "", table: table)
+                .replicationLatencies(from: self.region, to: metric["ReceivingRegion"] ?? "", table: table)
                 .filter { $0.at >= measures.span.from }
                 .map { Sample(at: $0.at, metric: metric, milliseconds: Double($0.took) / 1e6) }
         }
@@ -84,7 +84,7 @@ struct PlannedAlarm: Sendable {
 
 extension ExperimentPlan {
     /// Returns the measurements with the results of the plan's alarms added.
-    func withAlarms(_ measures: RunMeasurements) -> RunMeasurements {
+    func addingAlarmResults(to measures: RunMeasurements) -> RunMeasurements {
         let hasOneTable = if case .load = self.traffic { true } else { false }
         var result = measures
         for alarm in self.alarms {

@@ -17,18 +17,18 @@ public struct ConsistencyComparison {
         self.line = line
     }
 
-    private static func kind(of report: JSONValue) -> String {
+    private static func consistencyMode(of report: JSONValue) -> String {
         report["consistency"]?["kind"]?.string ?? ""
     }
 
     public var json: JSONValue {
         let lines = self.reports.flatMap { report in
-            report.list("expectations").map { line in
-                let text = "\(Self.kind(of: report)): \(line["text"]?.string ?? "")"
+            report.arrayMember("expectations").map { line in
+                let text = "\(Self.consistencyMode(of: report)): \(line["text"]?.string ?? "")"
                 var line = line
                 line["text"] = .string(text)
                 if let failure = line["failure"]?.string {
-                    line["failure"] = .string("\(Self.kind(of: report)): \(failure)")
+                    line["failure"] = .string("\(Self.consistencyMode(of: report)): \(failure)")
                 }
                 return line
             }
@@ -43,7 +43,7 @@ public struct ConsistencyComparison {
         var json: JSONValue = [
             "name": .string(self.name), "verdict": failed?["verdict"] ?? "held",
             "reason": .string(
-                failed.map { "\(Self.kind(of: $0)): \($0["reason"]?.string ?? "")" } ?? passed
+                failed.map { "\(Self.consistencyMode(of: $0)): \($0["reason"]?.string ?? "")" } ?? passed
             ),
             "repeat": [.string(self.line)], "expectations": .array(lines),
             "comparison": .array(self.rows), "kinds": .array(self.reports),
@@ -57,13 +57,13 @@ public struct ConsistencyComparison {
 
     /// The rows that both reports have, with one cell per consistency mode.
     private var rows: [JSONValue] {
-        let columns = self.reports.map { $0["consistency"]?.list("rows") ?? [] }
+        let columns = self.reports.map { $0["consistency"]?.arrayMember("rows") ?? [] }
         return columns[0].compactMap { row in
             let cells = columns.compactMap { $0.first { $0["label"] == row["label"] } }
             guard cells.count == columns.count else { return nil }
             let label = row["label"]?.string ?? ""
             return [
-                "label": .string(label), "title": .string(Self.title(of: label)),
+                "label": .string(label), "title": .string(Self.rowTitle(forLabel: label)),
                 "cells": .array(cells),
             ]
         }
@@ -72,7 +72,7 @@ public struct ConsistencyComparison {
     /// The printed heading of a row.
     ///
     /// Programs find rows by their labels, so those do not change.
-    private static func title(of label: String) -> String {
+    private static func rowTitle(forLabel label: String) -> String {
         switch label {
         case "conflicts that no client was told of": "conflicts resolved without an error"
         case "writes refused for a conflict": "writes rejected because of a conflict"
@@ -81,15 +81,15 @@ public struct ConsistencyComparison {
     }
 
     /// Renders one column per consistency mode; empty for other kinds of report.
-    public static func table(of report: JSONValue, _ style: TextStyle) -> String {
-        let kinds = report.list("kinds")
+    public static func renderTable(of report: JSONValue, style: TextStyle) -> String {
+        let kinds = report.arrayMember("kinds")
         guard !kinds.isEmpty else { return "" }
         let headings = kinds.map { kind in
-            self.kind(of: kind) + (kind["shownRun"] == nil ? "" : ", worst run")
+            self.consistencyMode(of: kind) + (kind["shownRun"] == nil ? "" : ", worst run")
         }
         var table = ReportTable(indent: 2, headings: [""] + headings)
-        for row in report.list("comparison") {
-            let cells = row.list("cells").map { cell -> TableCell in
+        for row in report.arrayMember("comparison") {
+            let cells = row.arrayMember("cells").map { cell -> TableCell in
                 let text = cell["text"]?.string ?? ""
                 switch cell["tone"]?.string {
                 case "good": return .good(text)
@@ -98,7 +98,7 @@ public struct ConsistencyComparison {
                 default: return .plain(text)
                 }
             }
-            table.addRow([.plain(Self.title(of: row["label"]?.string ?? ""))] + cells)
+            table.addRow([.plain(Self.rowTitle(forLabel: row["label"]?.string ?? ""))] + cells)
         }
         return table.rendered(style) + "\n"
     }

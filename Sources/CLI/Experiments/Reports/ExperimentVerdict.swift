@@ -30,9 +30,9 @@ struct ExperimentVerdict: Sendable {
     private let invalidReason: String?
 
     init(_ plan: ExperimentPlan, _ events: RunEvents, _ measures: RunMeasurements) {
-        self.lines = plan.expectations.map { Self.evaluate($0, measures) }
+        self.lines = plan.expectations.map { Self.evaluate($0, against: measures) }
         let time = plan.time
-        if time != .real, case .known(let span) = measures.reading(of: MetricSelector(.tookEffect)) {
+        if time != .real, case .known(let span) = measures.measureMetric(MetricSelector(.tookEffect)) {
             for index in self.lines.indices
             where self.lines[index].metric == ExperimentMetric.tookEffect.rawValue {
                 self.lines[index].reason = "\(DisplayFormat.duration(span / time.factor)) at \(time.text)"
@@ -41,19 +41,19 @@ struct ExperimentVerdict: Sendable {
         if let end = events.programEnd, end != .stopped, end != .status(0) {
             let ended = events.programEndedAt
             self.lines.append(
-                Self.failure(of: "the program", expected: "succeeds", measured: end.text, limit: "exit 0", at: ended)
+                Self.makeFailedExpectation(of: "the program", expected: "succeeds", measured: end.text, limit: "exit 0", at: ended)
             )
         }
         self.lines += events.steps.compactMap { step in
             step.finding.map {
-                Self.failure(of: "the template", expected: "completes", measured: $0, limit: "completed", at: step.endedAt)
+                Self.makeFailedExpectation(of: "the template", expected: "completes", measured: $0, limit: "completed", at: step.endedAt)
             }
         }
-        self.inconclusiveReason = Self.inconclusiveReason(plan, events, measures)
+        self.inconclusiveReason = Self.findInconclusiveReason(plan: plan, events: events, measurements: measures)
         self.invalidReason =
             events.isClusterGone
             ? "the cluster stopped during the run"
-            : ScheduleCheck(outages: measures.outages).firstMiss(among: events.steps)
+            : FaultTimingCheck(outages: measures.outages).describeFirstLateFault(among: events.steps)
     }
 
     /// The overall result; in a valid run, a failure overrides missing evidence.
@@ -78,16 +78,16 @@ struct ExperimentVerdict: Sendable {
                 ? "the expectation was met" : "all \(self.lines.count) expectations met"
         case .inconclusive(let why): return why
         case .failed:
-            return FailureText.summary(self.lines.compactMap(\.failure), of: self.lines.count)
+            return ExpectationFailureText.summarizeFailures(self.lines.compactMap(\.failure), of: self.lines.count)
         }
     }
 
     // MARK: Lines
 
-    private static func evaluate(_ expectation: Expectation, _ measures: RunMeasurements) -> EvaluatedExpectation {
+    private static func evaluate(_ expectation: Expectation, against measures: RunMeasurements) -> EvaluatedExpectation {
         let subject = expectation.subject
-        let reading = measures.reading(of: subject)
-        let result = expectation.result(of: reading)
+        let reading = measures.measureMetric(subject)
+        let result = expectation.evaluate(reading)
         var reason: String?
         switch (result, reading) {
         case (.inconclusive(let why), _): reason = why
@@ -95,16 +95,16 @@ struct ExperimentVerdict: Sendable {
         case (.passed, .between): reason = "even if every pause was an outage"
         default: break
         }
-        if result != .passed, self.passesOverall(expectation, measures) {
+        if result != .passed, self.wouldPassWithFailover(expectation, measurements: measures) {
             reason =
                 "other regions kept serving; if the program fails over, use rto or "
                 + "unavailable overall"
         }
-        let measured = RunMetricFormat.text(reading, subject.unit)
-        let limit = RunMetricFormat.text(expectation.limit, subject.unit)
-        var failure = FailureText.sentence(
-            expectation.text,
-            expectation.relation,
+        let measured = RunMetricFormat.format(reading, unit: subject.unit)
+        let limit = RunMetricFormat.format(expectation.limit, unit: subject.unit)
+        var failure = ExpectationFailureText.describeFailure(
+            of: expectation.text,
+            relation: expectation.relation,
             measured: measured,
             limit: limit
         )
@@ -114,8 +114,8 @@ struct ExperimentVerdict: Sendable {
             metric: subject.metric.rawValue,
             measured: measured,
             limit: limit,
-            limitValue: RunMetricFormat.number(expectation.limit, subject.unit),
-            value: reading.value.map { RunMetricFormat.number($0, subject.unit) } ?? .null,
+            limitValue: RunMetricFormat.jsonNumber(expectation.limit, unit: subject.unit),
+            value: reading.value.map { RunMetricFormat.jsonNumber($0, unit: subject.unit) } ?? .null,
             result: result,
             breachedAt: result == .failed ? measures.firstBreach(of: expectation) : nil,
             reason: reason,
@@ -124,16 +124,16 @@ struct ExperimentVerdict: Sendable {
     }
 
     /// Whether a regional downtime limit would pass for a program that fails over.
-    private static func passesOverall(_ expectation: Expectation, _ measures: RunMeasurements) -> Bool {
+    private static func wouldPassWithFailover(_ expectation: Expectation, measurements measures: RunMeasurements) -> Bool {
         guard expectation.subject == MetricSelector(.unavailable),
             [.below, .atMost].contains(expectation.relation)
         else { return false }
-        let reading = measures.reading(of: MetricSelector(.unavailable, isOverall: true))
-        return expectation.result(of: reading) == .passed
+        let reading = measures.measureMetric(MetricSelector(.unavailable, isOverall: true))
+        return expectation.evaluate(reading) == .passed
     }
 
     /// Describes the failure of a program or template, as opposed to a metric.
-    private static func failure(
+    private static func makeFailedExpectation(
         of actor: String,
         expected: String,
         measured: String,
@@ -153,10 +153,10 @@ struct ExperimentVerdict: Sendable {
     }
 
     /// Returns why the run's metrics cannot support a pass, if there is a reason.
-    private static func inconclusiveReason(
-        _ plan: ExperimentPlan,
-        _ events: RunEvents,
-        _ measures: RunMeasurements
+    private static func findInconclusiveReason(
+        plan: ExperimentPlan,
+        events: RunEvents,
+        measurements measures: RunMeasurements
     ) -> String? {
         if events.isInterrupted { return "the run was interrupted" }
         if let problem = events.probeProblem { return problem }
@@ -167,7 +167,7 @@ struct ExperimentVerdict: Sendable {
         let missed = events.steps.filter { $0.begunAt == nil && $0.problem == nil }
         if let first = missed.first {
             let region = "(the busiest region)"
-            let text = ExperimentPlan.substituting(busiest: region, in: first.step.text)
+            let text = ExperimentPlan.substituteBusiestRegion(region, in: first.step.text)
             return
                 "the program ended before \"\(text)\" was due; run it for longer, or "
                 + "use an experiment with earlier steps"

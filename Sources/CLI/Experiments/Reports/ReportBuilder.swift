@@ -20,7 +20,7 @@ struct RunIdentity: Sendable {
 
     /// `2026-12-22T01:26:59.433Z`.
     static func isoTime(_ nanoseconds: UInt64) -> String {
-        TimestampFormat.label(WallTime(nanoseconds: nanoseconds)) + "Z"
+        TimestampFormat.formatStreamLabel(WallTime(nanoseconds: nanoseconds)) + "Z"
     }
 }
 
@@ -41,12 +41,12 @@ struct ReportBuilder {
 
     private var origin: Nanoseconds { self.events.firstRequest ?? self.measures.span.from }
 
-    func time(_ time: Nanoseconds?) -> JSONValue {
+    func encodeRelativeTime(_ time: Nanoseconds?) -> JSONValue {
         guard let time else { return .null }
-        return RunMetricFormat.seconds(Int64(time) - Int64(self.origin))
+        return RunMetricFormat.jsonSeconds(Int64(time) - Int64(self.origin))
     }
 
-    func json() -> JSONValue {
+    func buildReport() -> JSONValue {
         let hasKind = self.plan.consistency != nil
         let metrics = RunMetricList(
             measures: self.measures,
@@ -63,21 +63,21 @@ struct ReportBuilder {
             "verdict": .string(self.verdict.result.word),
             "reason": .string(self.verdict.reason),
             "isInterrupted": .bool(self.events.isInterrupted),
-            "isOptimized": .bool(OwnBuild.isOptimized),
+            "isOptimized": .bool(BuildConfiguration.isOptimized),
             "repeat": .array(self.identity.repeatCommands.map { .string($0) }),
             "regions": .array(self.measures.names.regions.map { .string($0) }),
-            "traffic": self.traffic, "end": self.time(self.measures.span.until),
-            "steps": .array(self.events.steps.map(self.step)),
-            "healedAt": self.measures.outages.isEmpty ? .null : self.time(self.measures.healedAt),
+            "traffic": self.traffic, "end": self.encodeRelativeTime(self.measures.span.until),
+            "steps": .array(self.events.steps.map(self.encodeStep)),
+            "healedAt": self.measures.outages.isEmpty ? .null : self.encodeRelativeTime(self.measures.healedAt),
             "convergedAt": self.convergedAt,
-            "expectations": .array(self.verdict.lines.map(self.expectation)),
+            "expectations": .array(self.verdict.lines.map(self.encodeExpectation)),
             "figures": .array(metrics.rows),
             "consistency": hasKind ? ConsistencyModeSummary(self).json : .null,
-            "timeline": self.timeline, "windows": self.windows, "writes": self.writes(story.phases),
+            "timeline": self.timeline, "windows": self.windows, "writes": self.encodeAffectedWrites(story.phases),
             "runs": .null, "previousRun": self.previousRun,
             "originNs": .integer(self.origin), "faults": self.faults,
         ]
-        return report.adding(LossCauseView.json(self.measures.lossCauses())).adding(story.json)
+        return report.addingMembers(LostWriteCauseView.encodeCauses(self.measures.lossCauses())).addingMembers(story.json)
     }
 
     private var traffic: JSONValue {
@@ -101,17 +101,17 @@ struct ReportBuilder {
 
     // MARK: Steps and faults
 
-    private func step(_ result: StepResult) -> JSONValue {
+    private func encodeStep(_ result: StepResult) -> JSONValue {
         let outage = self.measures.outages.last { $0.name == result.fault }
         let isFault = result.step.isFault
-        let endDelay = ScheduleCheck(outages: self.measures.outages).endDelay(of: result)
-        let seconds = { (span: UInt64?) in span.map { RunMetricFormat.seconds(Int64($0)) } ?? .null }
+        let endDelay = FaultTimingCheck(outages: self.measures.outages).endDelay(of: result)
+        let seconds = { (span: UInt64?) in span.map { RunMetricFormat.jsonSeconds(Int64($0)) } ?? .null }
         return [
             "startDelay": seconds(result.startDelay), "endDelay": seconds(endDelay),
             "atRequest": result.step.barrier.map { .integer($0.request) } ?? .null,
-            "at": RunMetricFormat.seconds(Int64(result.step.at)),
-            "from": self.time(outage?.from ?? result.begunAt),
-            "until": self.time(isFault && result.fault != nil ? outage?.until : result.endedAt),
+            "at": RunMetricFormat.jsonSeconds(Int64(result.step.at)),
+            "from": self.encodeRelativeTime(outage?.from ?? result.begunAt),
+            "until": self.encodeRelativeTime(isFault && result.fault != nil ? outage?.until : result.endedAt),
             "kind": .string(result.step.kindName), "text": .string(result.step.text),
             "title": .string(outage?.text ?? result.step.text),
             "problem": result.problem.map { .string($0) } ?? .null, "proof": result.proof,
@@ -125,8 +125,8 @@ struct ReportBuilder {
             self.measures.outages.map { outage in
                 [
                     "id": outage.name.isEmpty ? .null : .string(outage.name),
-                    "title": .string(outage.text), "from": self.time(outage.from),
-                    "until": self.time(outage.until),
+                    "title": .string(outage.text), "from": self.encodeRelativeTime(outage.from),
+                    "until": self.encodeRelativeTime(outage.until),
                 ]
             }
         )
@@ -134,17 +134,17 @@ struct ReportBuilder {
 
     private var convergedAt: JSONValue {
         guard let healedAt = self.measures.healedAt, !self.measures.outages.isEmpty,
-            case .known(let span) = self.measures.reading(of: MetricSelector(.converged))
+            case .known(let span) = self.measures.measureMetric(MetricSelector(.converged))
         else { return .null }
-        return self.time(healedAt + span)
+        return self.encodeRelativeTime(healedAt + span)
     }
 
-    private func expectation(_ line: EvaluatedExpectation) -> JSONValue {
+    private func encodeExpectation(_ line: EvaluatedExpectation) -> JSONValue {
         [
             "text": .string(line.text), "figure": .string(line.metric),
             "result": .string(line.result.word), "measured": .string(line.measured),
             "value": line.value, "limit": .string(line.limit), "limitValue": line.limitValue,
-            "breachedAt": self.time(line.breachedAt),
+            "breachedAt": self.encodeRelativeTime(line.breachedAt),
             "failure": line.failure.map { .string($0) } ?? .null,
             "reason": line.reason.map { .string($0) } ?? .null,
         ]
@@ -153,28 +153,28 @@ struct ReportBuilder {
     // MARK: How it went
 
     private var timeline: JSONValue {
-        let timeline = self.measures.timeline()
+        let timeline = self.measures.makeTimeline()
         let numbers = { (values: [Int]) in JSONValue.array(values.map { .integer($0) }) }
         return [
-            "start": self.time(timeline.start), "step": RunMetricFormat.seconds(Int64(timeline.step)),
-            "traffic": .array(timeline.traffic.map(Self.trafficSeries)),
+            "start": self.encodeRelativeTime(timeline.start), "step": RunMetricFormat.jsonSeconds(Int64(timeline.step)),
+            "traffic": .array(timeline.traffic.map(Self.encodeTrafficSeries)),
             "behind": .array(
                 timeline.backlogs.map { route in
                     [
                         "from": .string(route.from), "to": .string(route.to),
-                        "age": .array(route.age.map { RunMetricFormat.seconds(Int64($0)) }),
+                        "age": .array(route.age.map { RunMetricFormat.jsonSeconds(Int64($0)) }),
                         "changes": numbers(route.count),
                     ]
                 }
             ),
-            "caches": .array(timeline.caches.map(Self.cache)),
-            "probe": timeline.probe.map(Self.trafficSeries) ?? .null,
+            "caches": .array(timeline.caches.map(Self.encodeCacheSeries)),
+            "probe": timeline.probe.map(Self.encodeTrafficSeries) ?? .null,
         ]
     }
 
-    private static func trafficSeries(_ traffic: Timeline.Traffic) -> JSONValue {
+    private static func encodeTrafficSeries(_ traffic: ExperimentTimeline.TrafficSeries) -> JSONValue {
         let numbers = { (values: [Int]) in JSONValue.array(values.map { .integer($0) }) }
-        let latencies = traffic.latency99.map { $0.map { RunMetricFormat.seconds(Int64($0)) } ?? .null }
+        let latencies = traffic.latency99.map { $0.map { RunMetricFormat.jsonSeconds(Int64($0)) } ?? .null }
         return [
             "region": .string(traffic.region), "succeeded": numbers(traffic.served),
             "failed": numbers(traffic.failed), "unanswered": numbers(traffic.noResponse),
@@ -182,8 +182,8 @@ struct ReportBuilder {
         ]
     }
 
-    private static func cache(_ cache: Timeline.Cache) -> JSONValue {
-        let spans = cache.staleness.map { $0.map { RunMetricFormat.seconds(Int64($0)) } ?? .null }
+    private static func encodeCacheSeries(_ cache: ExperimentTimeline.CacheSeries) -> JSONValue {
+        let spans = cache.staleness.map { $0.map { RunMetricFormat.jsonSeconds(Int64($0)) } ?? .null }
         return [
             "region": .string(cache.region), "hits": .array(cache.hits.map { .integer($0) }),
             "stale": .array(cache.stale.map { .integer($0) }), "staleness": .array(spans),
@@ -193,33 +193,33 @@ struct ReportBuilder {
     private var windows: JSONValue {
         var windows: [JSONValue] = []
         for (rank, region) in self.measures.names.regions.enumerated() {
-            for window in self.measures.windows(in: UInt8(rank)) {
+            for window in self.measures.downtimePeriods(in: UInt8(rank)) {
                 windows.append([
-                    "region": .string(region), "from": self.time(window.from),
-                    "until": self.time(window.until),
+                    "region": .string(region), "from": self.encodeRelativeTime(window.from),
+                    "until": self.encodeRelativeTime(window.until),
                 ])
             }
         }
         return .array(windows)
     }
 
-    private func writes(_ phases: [Phase]) -> JSONValue {
-        let outcomes = self.measures.affectedWrites(detailedMax: Self.listedMax)
+    private func encodeAffectedWrites(_ phases: [ExperimentPhase]) -> JSONValue {
+        let outcomes = self.measures.lostAndLateWrites(detailedMax: Self.listedMax)
         let count = { (word: String) in JSONValue.integer(outcomes.count { $0.outcome.word == word }) }
         return [
             "late": count("late"), "overwritten": count("overwritten"),
             "vanished": count("vanished"), "abandoned": count("abandoned"),
             "isCut": .bool(outcomes.count > Self.listedMax),
-            "listed": .array(outcomes.prefix(Self.listedMax).map { self.write($0, phases) }),
+            "listed": .array(outcomes.prefix(Self.listedMax).map { self.encodeAffectedWrite($0, phases: phases) }),
         ]
     }
 
     /// Returns a write's display name, using its number in the history if it has no name.
-    private static func name(_ write: String) -> String {
+    private static func displayName(ofWrite write: String) -> String {
         write.hasPrefix("operation-") ? "write \(write.dropFirst("operation-".count))" : write
     }
 
-    private func write(_ outcome: AffectedWrite, _ phases: [Phase]) -> JSONValue {
+    private func encodeAffectedWrite(_ outcome: LostOrLateWrite, phases: [ExperimentPhase]) -> JSONValue {
         let detail: String
         switch outcome.outcome {
         case .late(let region, let time):
@@ -227,7 +227,7 @@ struct ReportBuilder {
                 time.map { "reached \(region) after \(DisplayFormat.duration($0))" }
                 ?? "had not reached \(region) at the end"
         case .overwritten(let write, let region):
-            let winner = write.map { "concurrent \(Self.name($0))" } ?? "a concurrent write"
+            let winner = write.map { "concurrent \(Self.displayName(ofWrite: $0))" } ?? "a concurrent write"
             detail = "by \(winner) in \(region)"
         case .vanished where self.measures.observation.lostRegions.contains(outcome.region):
             detail = "not replicated before \(outcome.region) was lost"
@@ -240,8 +240,8 @@ struct ReportBuilder {
         }
         return [
             "table": .string(outcome.table), "key": .string(outcome.key),
-            "write": .string(Self.name(outcome.write)),
-            "region": .string(outcome.region), "at": self.time(outcome.acknowledgedAt),
+            "write": .string(Self.displayName(ofWrite: outcome.write)),
+            "region": .string(outcome.region), "at": self.encodeRelativeTime(outcome.acknowledgedAt),
             "fate": .string(outcome.outcome.word), "detail": .string(detail),
             "value": outcome.value.map { .string($0) } ?? .null,
             "winningValue": outcome.winningValue.map { .string($0) } ?? .null,

@@ -17,9 +17,9 @@ struct ReportCommand {
         try self.rejectInapplicableOptions()
         do throws(ClusterError) {
             let (report, directory) =
-                self.command.has("--since") ? try self.measureRunningCluster() : try self.savedReport()
+                self.command.hasOption("--since") ? try self.measureRunningCluster() : try self.loadSavedReport()
             try ReportFiles.write(report, to: directory)
-            if self.command.has("--json") {
+            if self.command.hasOption("--json") {
                 self.console.print(report)
             } else {
                 self.console.print(ReportView(json: report, style: self.console.style).text)
@@ -27,21 +27,21 @@ struct ReportCommand {
             }
             return ReportFiles.exitCode(report)
         } catch {
-            self.console.error(error.message, hint: error.hint)
+            self.console.printError(error.message, hint: error.hint)
             return ExitCode.inconclusive
         }
     }
 
     /// Rejects options that would be ignored, so that the verdict does not appear to reflect them.
     private func rejectInapplicableOptions() throws(UsageError) {
-        if self.command.has("--since") {
-            guard let word = self.command.positional(0) else { return }
+        if self.command.hasOption("--since") {
+            guard let word = self.command.positional(at: 0) else { return }
             throw UsageError(
                 "--since measures a running cluster and cannot be used with the run \(word)",
                 hint: "Omit one of them. To select a cluster, use --cluster NAME."
             )
         }
-        guard let option = ["--expect", "--cluster"].first(where: self.command.has) else { return }
+        guard let option = ["--expect", "--cluster"].first(where: self.command.hasOption) else { return }
         throw UsageError(
             "\(option) needs --since: a finished run cannot be measured again",
             hint: "For a running cluster: atoll report --since 10m. For a new run: atoll run "
@@ -51,8 +51,8 @@ struct ReportCommand {
 
     // MARK: Saved runs
 
-    private func savedReport() throws(ClusterError) -> (JSONValue, RunDirectory) {
-        let word = self.command.positional(0)
+    private func loadSavedReport() throws(ClusterError) -> (JSONValue, RunDirectory) {
+        let word = self.command.positional(at: 0)
         guard let directory = RunDirectory.latest(word), let report = try directory.readReport()
         else {
             throw RunDirectory.notFoundError(for: word)
@@ -63,35 +63,35 @@ struct ReportCommand {
     // MARK: Manual faults
 
     private func measureRunningCluster() throws(ClusterError) -> (JSONValue, RunDirectory) {
-        let text = self.command.value("--since") ?? ""
-        guard let span = try? Quantity.duration(text) else {
+        let text = self.command.optionValue("--since") ?? ""
+        guard let span = try? Quantity.parseDuration(text) else {
             throw ClusterError(
                 "--since \(text) is not a duration",
                 hint: "For example: --since 10m"
             )
         }
-        let name = self.command.value("--cluster")
+        let name = self.command.optionValue("--cluster")
         let (cluster, replication, now) = try MainLoop.run { loop throws(ClusterError) in
-            let cluster = try await RunCluster.running(name, on: loop)
+            let cluster = try await TestClusterHandle.attach(toCluster: name, on: loop)
             let status = try? await cluster.call(SupervisorAPI.status, timeoutMilliseconds: 10_000)
             return (cluster, status?.replication, loop.now)
         }
-        let measures = try RealRun.measures(
-            cluster.records,
-            RunEvents(),
+        let measures = try RealClusterRun.measureHistory(
+            files: cluster.records,
+            events: RunEvents(),
             since: now - min(now, span),
             now: now
         )
-        let plan = try self.plan(of: cluster.state, text)
-        var events = Self.events(measures)
-        events.replication = ReplicationModel(reported: replication)
+        let plan = try self.makeAdHocPlan(for: cluster.state, period: text)
+        var events = Self.makeRunEvents(from: measures)
+        events.replication = ReplicationLagModel(reported: replication)
         let directory = try RunDirectory.createNext(plan.name)
         let identity = RunIdentity(
             atoll: self.version,
             name: plan.name,
             title: plan.title,
             host: "real",
-            startedAt: RunIdentity.isoTime(TimeText.now - (now - min(now, measures.span.from))),
+            startedAt: RunIdentity.isoTime(LocalTimeFormat.now - (now - min(now, measures.span.from))),
             repeatCommands: []
         )
         let report = ReportBuilder(
@@ -101,13 +101,13 @@ struct ReportCommand {
             measures: measures,
             verdict: ExperimentVerdict(plan, events, measures),
             previous: nil
-        ).json()
+        ).buildReport()
         return (report, directory)
     }
 
-    private func plan(
-        of cluster: ClusterState,
-        _ span: String
+    private func makeAdHocPlan(
+        for cluster: ClusterState,
+        period span: String
     ) throws(ClusterError) -> ExperimentPlan {
         let directory = ClusterDirectory(path: cluster.directory)
         let topology: Topology
@@ -123,9 +123,9 @@ struct ReportCommand {
             topology: topology,
             topologyText: []
         )
-        let reader = ExpectationReader(regions: cluster.regions.map(\.name))
+        let reader = ExpectationParser(regions: cluster.regions.map(\.name))
         do throws(LineError) {
-            plan.expectations = try reader.all(self.command.values("--expect"))
+            plan.expectations = try reader.parseAll(self.command.optionValues("--expect"))
         } catch {
             throw ClusterError(error.message, hint: "For example: --expect 'lost = 0'")
         }
@@ -133,7 +133,7 @@ struct ReportCommand {
     }
 
     /// Converts manually injected faults to the steps of an experiment.
-    private static func events(_ measures: RunMeasurements) -> RunEvents {
+    private static func makeRunEvents(from measures: RunMeasurements) -> RunEvents {
         var events = RunEvents()
         events.firstRequest = measures.span.from
         events.steps = measures.outages.map { outage in

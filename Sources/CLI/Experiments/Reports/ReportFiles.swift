@@ -13,8 +13,8 @@ public enum ReportFiles {
             if !Files.exists(directory.json) {
                 try Files.write(json.serialized(), to: directory.json)
             }
-            try Files.write(self.html(json), to: directory.page)
-            try Files.write(Array(JUnit.text(json).utf8), to: directory.junit)
+            try Files.write(self.renderHTML(json), to: directory.page)
+            try Files.write(Array(JUnitReport.render(json).utf8), to: directory.junit)
         } catch {
             throw ClusterError(error.description, hint: "Check free disk space: df -h .")
         }
@@ -26,10 +26,10 @@ public enum ReportFiles {
     )
 
     /// Returns a self-contained HTML report.
-    public static func html(_ json: JSONValue) -> [UInt8] {
+    public static func renderHTML(_ json: JSONValue) -> [UInt8] {
         let parts = self.template.split(separator: "REPORT_JSON", maxSplits: 1)
         guard parts.count == 2 else { preconditionFailure("the template has a place for the data") }
-        return Array(parts[0].utf8) + DashboardAssets.escaped(json.serialized()) + parts[1].utf8
+        return Array(parts[0].utf8) + DashboardAssets.escapeForScriptTag(json.serialized()) + parts[1].utf8
     }
 
     /// Returns the exit code for a report's verdict.
@@ -42,18 +42,18 @@ public enum ReportFiles {
     }
 
     /// Returns GitHub Actions annotations; empty outside GitHub Actions.
-    static func annotations(_ json: JSONValue) -> String {
+    static func gitHubAnnotations(_ json: JSONValue) -> String {
         guard getenv("GITHUB_ACTIONS") != nil else { return "" }
-        let title = Escape.annotation(json["title"]?.string ?? "", isProperty: true)
-        return json.list("expectations").compactMap { line -> String? in
+        let title = Escape.gitHubAnnotation(json["title"]?.string ?? "", isProperty: true)
+        return json.arrayMember("expectations").compactMap { line -> String? in
             let kind: String
             switch line["result"]?.string {
             case "held": return nil
             case "broken": kind = "error"
             default: kind = "warning"
             }
-            let text = JUnit.message(line)
-            return "::\(kind) title=\(title)::\(Escape.annotation(text))\n"
+            let text = JUnitReport.failureMessage(for: line)
+            return "::\(kind) title=\(title)::\(Escape.gitHubAnnotation(text))\n"
         }.joined()
     }
 }
@@ -61,17 +61,17 @@ public enum ReportFiles {
 /// A JUnit report with one test case per expectation.
 ///
 /// Each message has the full reason, because CI pages show nothing else.
-public enum JUnit {
-    public static func text(_ json: JSONValue) -> String {
-        let lines = json.list("expectations")
+public enum JUnitReport {
+    public static func render(_ json: JSONValue) -> String {
+        let lines = json.arrayMember("expectations")
         let name = json["name"]?.string ?? "experiment"
         let failures = lines.count { $0["result"]?.string == "broken" }
         let isInconclusive = json["verdict"]?.string == "undecided"
-        var cases = lines.map { self.testCase($0, of: name) }
+        var cases = lines.map { self.renderTestCase($0, of: name) }
         if isInconclusive {
             cases.append(
-                self.testCase("the experiment is conclusive", of: name)
-                    + self.element("error", json["reason"]?.string ?? "") + "    </testcase>\n"
+                self.renderTestCaseStartTag("the experiment is conclusive", of: name)
+                    + self.renderElement("error", message: json["reason"]?.string ?? "") + "    </testcase>\n"
             )
         }
         return """
@@ -80,20 +80,20 @@ public enum JUnit {
               <testsuite name="\(Escape.xml(json["title"]?.string ?? name))" \
             tests="\(cases.count)" failures="\(failures)" errors="\(isInconclusive ? 1 : 0)" \
             time="\(json["end"]?.numberText ?? "0")">
-            \(self.properties(json))\(cases.joined())  </testsuite>
+            \(self.renderProperties(json))\(cases.joined())  </testsuite>
             </testsuites>
 
             """
     }
 
-    private static func properties(_ json: JSONValue) -> String {
+    private static func renderProperties(_ json: JSONValue) -> String {
         guard let model = json["replication"], let text = model["text"]?.string else { return "" }
         let value = Escape.xml(text + (model["warning"]?.string.map { ". " + $0 } ?? ""))
         return "    <properties><property name=\"replication\" value=\"\(value)\"/></properties>\n"
     }
 
     /// `rto was 6.9 s (limit 2 s), first breach at 7 s`.
-    static func message(_ line: JSONValue) -> String {
+    static func failureMessage(for line: JSONValue) -> String {
         var text =
             line["failure"]?.string
             ?? "\(line["text"]?.string ?? ""): measured \(line["measured"]?.string ?? "")"
@@ -102,22 +102,22 @@ public enum JUnit {
         return text
     }
 
-    private static func testCase(_ name: String, of suite: String) -> String {
+    private static func renderTestCaseStartTag(_ name: String, of suite: String) -> String {
         "    <testcase classname=\"\(Escape.xml(suite))\" name=\"\(Escape.xml(name))\">\n"
     }
 
-    private static func testCase(_ line: JSONValue, of suite: String) -> String {
-        let start = self.testCase(line["text"]?.string ?? "", of: suite)
+    private static func renderTestCase(_ line: JSONValue, of suite: String) -> String {
+        let start = self.renderTestCaseStartTag(line["text"]?.string ?? "", of: suite)
         switch line["result"]?.string {
         case "held": return start + "    </testcase>\n"
         case "broken":
-            return start + self.element("failure", self.message(line)) + "    </testcase>\n"
+            return start + self.renderElement("failure", message: self.failureMessage(for: line)) + "    </testcase>\n"
         default:
-            return start + self.element("skipped", self.message(line)) + "    </testcase>\n"
+            return start + self.renderElement("skipped", message: self.failureMessage(for: line)) + "    </testcase>\n"
         }
     }
 
-    private static func element(_ name: String, _ message: String) -> String {
+    private static func renderElement(_ name: String, message: String) -> String {
         "      <\(name) message=\"\(Escape.xml(message))\"/>\n"
     }
 }

@@ -12,7 +12,7 @@ struct ReportView {
     var text: String {
         let story = RunImpactView(json: self.json, style: self.style)
         let parts = [
-            ConsistencyComparison.table(of: self.json, self.style), self.headline, self.expectations,
+            ConsistencyComparison.renderTable(of: self.json, style: self.style), self.headline, self.expectations,
             self.failover, self.otherMetrics, self.faultTimes, story.text, story.losses, self.causes,
             story.replication, self.buildWarning,
         ]
@@ -29,23 +29,23 @@ struct ReportView {
     }
 
     private var causes: String {
-        guard !self.json.list("causes").isEmpty else { return "" }
+        guard !self.json.arrayMember("causes").isEmpty else { return "" }
         // A series shows its worst run; the name is a seed or `run 2`.
         let run = self.json["shownRun"]?.string.map { $0.hasPrefix("run ") ? $0 : "seed \($0)" }
         return "  lost writes by cause\(run.map { " (\($0))" } ?? ""):\n"
-            + LossCauseView.text(self.json, max: 5, indent: 4, self.style)
+            + LostWriteCauseView.render(self.json, max: 5, indent: 4, style: self.style)
     }
 
     private var headline: String {
         let reason = self.json["reason"]?.string ?? ""
-        return VerdictLabel(json: self.json["verdict"]?.string).text(self.style) + ": \(reason)\n"
+        return VerdictLabel(json: self.json["verdict"]?.string).styledText(self.style) + ": \(reason)\n"
     }
 
     private var expectations: String {
-        let lines = self.json.list("expectations")
+        let lines = self.json.arrayMember("expectations")
         guard !lines.isEmpty else { return "" }
         // A series shows the median and the worst; a single run shows the first breach.
-        let isSeries = self.json.list("runs").count > 1
+        let isSeries = self.json.arrayMember("runs").count > 1
         let isBreached = lines.contains { $0["breachedAt"]?.numberText != nil }
         let last = isSeries ? "worst" : isBreached ? "first breach" : ""
         var table = ReportTable(
@@ -69,13 +69,13 @@ struct ReportView {
     /// add up.
     private var failover: String {
         let texts = ([.failover] + ExperimentMetric.failoverParts).compactMap { metric in
-            self.json.list("figures").first { $0["name"]?.string == metric.rawValue }.map {
+            self.json.arrayMember("figures").first { $0["name"]?.string == metric.rawValue }.map {
                 "\(metric.rawValue.split(separator: " ").last ?? "") \($0["text"]?.string ?? "")"
             }
         }
         guard let total = texts.first else { return "" }
         let (sign, between) =
-            self.json.list("runs").count > 1 ? ("; medians: ", ", ") : (" = ", " + ")
+            self.json.arrayMember("runs").count > 1 ? ("; medians: ", ", ") : (" = ", " + ")
         return "  " + total + sign + texts.dropFirst().joined(separator: between) + "\n"
     }
 
@@ -87,8 +87,8 @@ struct ReportView {
 
     /// The main metrics that no expectation covers.
     private var otherMetrics: String {
-        let expected = self.json.list("expectations").compactMap { $0["figure"]?.string }
-        let rest = self.json.list("figures").filter { metric in
+        let expected = self.json.arrayMember("expectations").compactMap { $0["figure"]?.string }
+        let rest = self.json.arrayMember("figures").filter { metric in
             let name = metric["name"]?.string ?? ""
             return Self.main.contains(name) && !expected.contains(name) && metric["value"] != .null
                 && metric["scope"]?.string != "writes"
@@ -103,7 +103,7 @@ struct ReportView {
 
     /// The actual times of the faults on a real cluster, and their largest delay.
     private var faultTimes: String {
-        let steps = self.json.list("steps").filter { $0["startDelay"]?.numberText != nil }
+        let steps = self.json.arrayMember("steps").filter { $0["startDelay"]?.numberText != nil }
         guard !steps.isEmpty else { return "" }
         let spans = steps.map { step in
             let from = step["from"]?.numberText.map(Self.truncatedToTenths) ?? "?"
@@ -114,7 +114,7 @@ struct ReportView {
             $0?.numberText.flatMap(Double.init)
         }
         let worst = DisplayFormat.duration(UInt64((delays.max() ?? 0) * 1e9))
-        let text = "  faults active: \(NameList.text(spans, max: 8)); at most \(worst) late"
+        let text = "  faults active: \(NameList.format(spans, max: 8)); at most \(worst) late"
         return self.style.dim(text) + "\n"
     }
 

@@ -9,24 +9,24 @@ import Topology
 struct RunImpactSummary {
     private let report: ReportBuilder
     private let measures: RunMeasurements
-    let phases: [Phase]
+    let phases: [ExperimentPhase]
 
     private static let periodsMax = 200
 
     init(_ report: ReportBuilder) {
         self.report = report
         self.measures = report.measures
-        self.phases = report.measures.phases()
+        self.phases = report.measures.splitIntoPhases()
     }
 
     var json: JSONValue {
         let (plan, text) = (self.report.plan, { (text: String?) in text.map(JSONValue.string) })
-        let model = self.report.events.replication ?? ReplicationModel(plan.topology.replication)
+        let model = self.report.events.replication ?? ReplicationLagModel(plan.topology.replication)
         return [
             "summary": text(self.summary) ?? .null, "lossSummary": text(self.lossSummary) ?? .null,
-            "replication": model.json(isStrong: plan.isStrong),
-            "phases": .array(self.phases.map(self.phase)), "downtime": .array(self.downtime),
-            "probe": plan.probe.map(self.probe) ?? .null,
+            "replication": model.toJSON(isStrong: plan.isStrong),
+            "phases": .array(self.phases.map(self.encodePhase)), "downtime": .array(self.downtime),
+            "probe": plan.probe.map(self.encodeProbeResults) ?? .null,
             "notes": .array((self.measures.recoveryNotes + self.failbackNotes).map { .string($0) }),
         ]
     }
@@ -50,8 +50,8 @@ struct RunImpactSummary {
         let regional = outages.filter { $0.text.hasPrefix("region-down ") }
         guard let first = outages.first else { return nil }
         if regional.count == 1 {
-            let others = DisplayFormat.count(outages.count - 1, "other fault")
-            return self.regionAction(regional[0]) + (outages.count > 1 ? " among \(others)" : "")
+            let others = DisplayFormat.pluralize(outages.count - 1, "other fault")
+            return self.describeRegionOutage(regional[0]) + (outages.count > 1 ? " among \(others)" : "")
         }
         let length = DisplayFormat.duration(self.measures.faultSpan.length)
         guard outages.count > 1 else {
@@ -62,18 +62,18 @@ struct RunImpactSummary {
         let regions = self.measures.names.regions.filter { region in
             outages.contains { $0.text.contains(region) }
         }
-        let target = regions.isEmpty ? "the cluster" : NameList.text(regions, max: 3)
+        let target = regions.isEmpty ? "the cluster" : NameList.format(regions, max: 3)
         return "\(outages.count) faults hit \(target) within \(length)"
     }
 
-    private func regionAction(_ outage: Outage) -> String {
+    private func describeRegionOutage(_ outage: Outage) -> String {
         let words = outage.text.split { $0 == " " || $0 == "," }.map(String.init)
         let region =
             words.dropFirst().first { self.measures.names.regions.contains($0) } ?? words[1]
         if outage.until == nil, self.measures.observation.lostRegions.contains(region) {
             return "\(region) was lost for good"
         }
-        let length = Span(outage.from, outage.until ?? self.measures.watchedSpan.until).length
+        let length = HistoryInterval(outage.from, outage.until ?? self.measures.watchedSpan.until).length
         let shape = words.first { ["silent", "cut", "refuse", "errors", "slow"].contains($0) }
         let state = shape == "slow" ? "slow" : "down" + (shape.map { " (\($0))" } ?? "")
         return "\(region) was \(state) for \(outage.until == nil ? "at least " : "")"
@@ -81,8 +81,8 @@ struct RunImpactSummary {
     }
 
     private var downtimeCost: String {
-        let text = { (value: UInt64) in RunMetricFormat.text(value, .time) }
-        switch self.measures.reading(of: MetricSelector(.rto)) {
+        let text = { (value: UInt64) in RunMetricFormat.format(value, unit: .time) }
+        switch self.measures.measureMetric(MetricSelector(.rto)) {
         case .known(0): return "no downtime"
         case .known(let longest):
             let total = self.phases.map(\.downtime).reduce(0, +)
@@ -96,21 +96,21 @@ struct RunImpactSummary {
     }
 
     private var lossCost: String {
-        let reading = self.measures.reading(of: MetricSelector(.lost))
+        let reading = self.measures.measureMetric(MetricSelector(.lost))
         guard reading != .known(0) else { return "no lost writes" }
         let hasWritten = self.measures.attempts.contains { !$0.kind.isRead }
         guard hasWritten || reading.value ?? 0 > 0 else { return "no writes (none was sent)" }
         guard let count = reading.value, count > 0 else {
             return "an unknown number of lost writes"
         }
-        return (reading.caveat == nil ? "" : "at least ") + DisplayFormat.count(Int(count), "lost write")
+        return (reading.caveat == nil ? "" : "at least ") + DisplayFormat.pluralize(Int(count), "lost write")
     }
 
     /// Relates the one count of lost writes to the number of conflicts; nil if both are zero.
     private var lossSummary: String? {
-        let count = { Int(self.measures.reading(of: MetricSelector($0)).value ?? 0) }
+        let count = { Int(self.measures.measureMetric(MetricSelector($0)).value ?? 0) }
         let (lost, overwritten, conflicts) = (count(.lost), count(.overwritten), count(.conflicts))
-        let pairs = DisplayFormat.count(conflicts, "conflict")
+        let pairs = DisplayFormat.pluralize(conflicts, "conflict")
         guard lost > 0 else {
             return conflicts == 0
                 ? nil
@@ -129,27 +129,27 @@ struct RunImpactSummary {
                 ? " A losing version takes with it the earlier updates that it was built on."
                 : " A conflict is a pair of concurrent versions; it loses no write if the losing "
                     + "version was replaced anyway, or lost to another version too."
-        return "\(DisplayFormat.count(lost, "acknowledged write")) lost: \(causes).\(relation)"
+        return "\(DisplayFormat.pluralize(lost, "acknowledged write")) lost: \(causes).\(relation)"
     }
 
     // MARK: Tables
 
-    private func phase(_ phase: Phase) -> JSONValue {
+    private func encodePhase(_ phase: ExperimentPhase) -> JSONValue {
         let cell = { (reading: MetricReading, unit: ExperimentMetric.Unit) -> JSONValue in
             [
-                "text": .string(RunMetricFormat.text(reading, unit)),
-                "value": reading.value.map { RunMetricFormat.number($0, unit) } ?? .null,
+                "text": .string(RunMetricFormat.format(reading, unit: unit)),
+                "value": reading.value.map { RunMetricFormat.jsonNumber($0, unit: unit) } ?? .null,
             ]
         }
-        let rto = self.measures.reading(of: MetricSelector(.rto))
+        let rto = self.measures.measureMetric(MetricSelector(.rto))
         let downtime: MetricReading =
             rto.value == nil
             ? rto
             : rto.caveat == nil || phase.name == .before
                 ? .known(phase.downtime) : .atLeast(phase.downtime, "")
         return [
-            "name": .string(phase.name.rawValue), "from": self.report.time(phase.span.from),
-            "until": self.report.time(phase.span.until), "requests": .integer(phase.requests),
+            "name": .string(phase.name.rawValue), "from": self.report.encodeRelativeTime(phase.span.from),
+            "until": self.report.encodeRelativeTime(phase.span.until), "requests": .integer(phase.requests),
             "failed": .integer(phase.failed), "downtime": cell(downtime, .time),
             "p50": cell(phase.medianLatency, .time), "p99": cell(phase.latency99, .time),
             "lost": cell(phase.lost, .count), "conflicts": cell(phase.conflicts, .count),
@@ -158,25 +158,25 @@ struct RunImpactSummary {
 
     /// The longest periods of downtime, in the order of their starts.
     private var downtime: [JSONValue] {
-        let periods = self.measures.downtimes().flatMap { downtime in
+        let periods = self.measures.measureDowntimes().flatMap { downtime in
             downtime.periods.map { (source: downtime.source, span: $0) }
         }
         let longest = periods.sorted { $0.span.length > $1.span.length }.prefix(Self.periodsMax)
         return longest.sorted { $0.span.from < $1.span.from }.map { source, span in
             [
-                "of": .string(source.rawValue), "from": self.report.time(span.from),
-                "until": self.report.time(span.until),
+                "of": .string(source.rawValue), "from": self.report.encodeRelativeTime(span.from),
+                "until": self.report.encodeRelativeTime(span.until),
             ]
         }
     }
 
-    private func probe(_ plan: ProbePlan) -> JSONValue {
+    private func encodeProbeResults(_ plan: ProbeSettings) -> JSONValue {
         let failures = self.report.events.probeFailures.sorted {
             ($1.value, $0.key) < ($0.value, $1.key)
         }
         return [
             "target": .string(plan.text), "rate": .integer(plan.callsPerSecond),
-            "timeout": RunMetricFormat.seconds(Int64(plan.timeout)),
+            "timeout": RunMetricFormat.jsonSeconds(Int64(plan.timeout)),
             "calls": .integer(self.measures.observation.probe?.count ?? 0),
             "failures": .array(failures.map { ["cause": .string($0), "count": .integer($1)] }),
         ]

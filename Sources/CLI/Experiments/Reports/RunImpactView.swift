@@ -13,19 +13,19 @@ struct RunImpactView {
     var text: String {
         guard let summary = self.json["summary"]?.string else { return self.summariesOfKinds }
         let run = self.json["shownRun"]?.string.map { $0.hasPrefix("run ") ? $0 : "seed \($0)" }
-        let notes = self.json.list("notes").map { self.line($0.string ?? "") }
-        return "\n" + self.line((run.map { "In \($0): " } ?? "") + summary) + self.phases
+        let notes = self.json.arrayMember("notes").map { self.indentedLine($0.string ?? "") }
+        return "\n" + self.indentedLine((run.map { "In \($0): " } ?? "") + summary) + self.phases
             + self.probe + notes.joined()
     }
 
     private var summariesOfKinds: String {
-        self.json.list("kinds").compactMap { report in
+        self.json.arrayMember("kinds").compactMap { report in
             let kind = report["consistency"]?["kind"]?.string ?? ""
-            return report["summary"]?.string.map { self.line("\(kind): \($0)") }
+            return report["summary"]?.string.map { self.indentedLine("\(kind): \($0)") }
         }.joined()
     }
 
-    private func line(_ text: String) -> String { "  " + Escape.terminal(text, max: 400) + "\n" }
+    private func indentedLine(_ text: String) -> String { "  " + Escape.terminal(text, max: 400) + "\n" }
 
     private var phases: String {
         let metrics = ["downtime", "p50", "p99", "lost", "conflicts"]
@@ -35,7 +35,7 @@ struct RunImpactView {
             headings: ["phase", "from", requests, "failed"] + metrics,
             shrinking: [.drop("p50"), .drop("failed"), .drop(requests)]
         )
-        for phase in self.json.list("phases") {
+        for phase in self.json.arrayMember("phases") {
             let from = ReportView.truncatedToTenths(phase["from"]?.numberText ?? "0")
             let counts = ["requests", "failed"].map { phase[$0]?.numberText ?? "" }
             let texts = ["\(from) s"] + counts + metrics.map { phase[$0]?["text"]?.string ?? "" }
@@ -48,17 +48,17 @@ struct RunImpactView {
         guard let probe = self.json["probe"], let target = probe["target"]?.string else {
             return ""
         }
-        let failures = probe.list("failures").map {
+        let failures = probe.arrayMember("failures").map {
             "\($0["count"]?.numberText ?? "") × \($0["cause"]?.string ?? "")"
         }
-        let result = failures.isEmpty ? "no failures" : NameList.text(failures, max: 3)
-        return self.line("probe \(Escape.terminal(target, max: 80)): \(result)")
+        let result = failures.isEmpty ? "no failures" : NameList.format(failures, max: 3)
+        return self.indentedLine("probe \(Escape.terminal(target, max: 80)): \(result)")
     }
 
     /// The count of lost writes, and the values of the first few.
     var losses: String {
         guard let summary = self.json["lossSummary"]?.string else { return "" }
-        let known = self.json["writes"]?.list("listed").filter { $0["value"]?.string != nil } ?? []
+        let known = self.json["writes"]?.arrayMember("listed").filter { $0["value"]?.string != nil } ?? []
         var table = ReportTable(
             indent: 4,
             headings: ["key", "phase", "lost value", "winning value"],
@@ -72,7 +72,7 @@ struct RunImpactView {
                 }
             )
         }
-        return self.line(summary) + (known.isEmpty ? "" : table.rendered(self.style))
+        return self.indentedLine(summary) + (known.isEmpty ? "" : table.rendered(self.style))
     }
 
     var replication: String {
@@ -80,6 +80,6 @@ struct RunImpactView {
             return ""
         }
         let warning = model["warning"]?.string.map { self.style.yellow("  " + $0) + "\n" }
-        return self.line("replication: \(text)") + (warning ?? "")
+        return self.indentedLine("replication: \(text)") + (warning ?? "")
     }
 }

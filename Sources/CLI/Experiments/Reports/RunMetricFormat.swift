@@ -4,47 +4,47 @@ import JSON
 
 /// Formats a run's metrics as text and as JSON.
 enum RunMetricFormat {
-    static func text(_ value: UInt64, _ unit: ExperimentMetric.Unit) -> String {
+    static func format(_ value: UInt64, unit: ExperimentMetric.Unit) -> String {
         switch unit {
         case .time: value == 0 ? "0 s" : DisplayFormat.duration(value)
         case .longTime: DisplayFormat.longDuration(value)
         case .count: "\(value)"
-        case .share: self.share(value)
+        case .share: self.formatPercent(value)
         }
     }
 
     /// Formats a share, rounding down so that less than 100 % never shows as 100 %.
-    private static func share(_ value: UInt64) -> String {
+    private static func formatPercent(_ value: UInt64) -> String {
         let hundredths = value / 100
         guard hundredths % 100 > 0 else { return "\(hundredths / 100) %" }
         let rest = "\(hundredths % 100 + 100)".dropFirst()
         return "\(hundredths / 100).\(rest.last == "0" ? rest.dropLast() : rest) %"
     }
 
-    static func text(_ reading: MetricReading, _ unit: ExperimentMetric.Unit) -> String {
+    static func format(_ reading: MetricReading, unit: ExperimentMetric.Unit) -> String {
         switch reading {
-        case .known(let value): self.text(value, unit)
-        case .atLeast(let value, _), .never(let value, _): "≥ " + self.text(value, unit)
-        case .between(let low, let high, _): self.text(low, unit) + " to " + self.text(high, unit)
+        case .known(let value): self.format(value, unit: unit)
+        case .atLeast(let value, _), .never(let value, _): "≥ " + self.format(value, unit: unit)
+        case .between(let low, let high, _): self.format(low, unit: unit) + " to " + self.format(high, unit: unit)
         case .unknown: "unknown"
         }
     }
 
     /// Seconds, counts, or a share of one.
-    static func number(_ value: UInt64, _ unit: ExperimentMetric.Unit) -> JSONValue {
+    static func jsonNumber(_ value: UInt64, unit: ExperimentMetric.Unit) -> JSONValue {
         switch unit {
-        case .time, .longTime: self.seconds(Int64(clamping: value))
+        case .time, .longTime: self.jsonSeconds(Int64(clamping: value))
         case .count: .integer(value)
-        case .share: self.decimal(Int64(clamping: value), per: 1_000_000)
+        case .share: self.jsonDecimal(Int64(clamping: value), per: 1_000_000)
         }
     }
 
-    static func seconds(_ nanoseconds: Int64) -> JSONValue {
-        self.decimal(nanoseconds / 1_000, per: 1_000_000)
+    static func jsonSeconds(_ nanoseconds: Int64) -> JSONValue {
+        self.jsonDecimal(nanoseconds / 1_000, per: 1_000_000)
     }
 
     /// Exact, without trailing zeros.
-    private static func decimal(_ value: Int64, per scale: Int64) -> JSONValue {
+    private static func jsonDecimal(_ value: Int64, per scale: Int64) -> JSONValue {
         let (whole, rest) = value.magnitude.quotientAndRemainder(dividingBy: UInt64(scale))
         var digits = String(rest + UInt64(scale)).dropFirst()
         while digits.last == "0" { digits.removeLast() }

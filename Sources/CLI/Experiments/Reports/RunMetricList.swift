@@ -18,7 +18,7 @@ struct RunMetricList {
     /// These rows come last so that programs find the other rows at their released positions.
     private static let last: [ExperimentMetric] = [.rpo, .rto, .degraded, .errorWindow]
 
-    var rows: [JSONValue] { self.entries.map(self.row) }
+    var rows: [JSONValue] { self.entries.map(self.encodeMetricRow) }
 
     private var entries: [Entry] {
         var entries: [Entry] = []
@@ -26,7 +26,7 @@ struct RunMetricList {
             if metric.isConsistencyMetric, !self.hasConsistency { continue }
             // Most experiments have no such steps, and no cache.
             let isRare = metric.isTableMetric || metric.isCacheMetric
-            if isRare, self.measures.reading(of: MetricSelector(metric)).value == nil {
+            if isRare, self.measures.measureMetric(MetricSelector(metric)).value == nil {
                 continue
             }
             if metric.isFailoverMetric, self.measures.routes == nil { continue }
@@ -54,14 +54,14 @@ struct RunMetricList {
 
     private static func entries(of metric: ExperimentMetric) -> [Entry] {
         metric.units.map { unit in
-            let scope = metric == .lag ? "p99" : metric.units.count > 1 ? self.name(unit) : nil
+            let scope = metric == .lag ? "p99" : metric.units.count > 1 ? self.scopeLabel(for: unit) : nil
             return Entry(subject: MetricSelector(metric, unit: unit), scope: scope)
         }
     }
 
-    private static func name(_ unit: ExperimentMetric.Unit) -> String { unit == .time ? "by time" : "writes" }
+    private static func scopeLabel(for unit: ExperimentMetric.Unit) -> String { unit == .time ? "by time" : "writes" }
 
-    private static func probeDefinition(_ metric: ExperimentMetric) -> String {
+    private static func describeProbeMetric(_ metric: ExperimentMetric) -> String {
         switch metric {
         case .rto:
             "recovery time: the longest period in which no more than half of the probe's calls "
@@ -72,19 +72,19 @@ struct RunMetricList {
         }
     }
 
-    private func row(_ entry: Entry) -> JSONValue {
+    private func encodeMetricRow(_ entry: Entry) -> JSONValue {
         let subject = entry.subject
-        let reading = self.measures.reading(of: subject)
+        let reading = self.measures.measureMetric(subject)
         let name: JSONValue = .string(subject.metric.rawValue)
         let scope: JSONValue = entry.scope.map { .string($0) } ?? .null
-        let former = self.previous?.list("figures").first {
+        let former = self.previous?.arrayMember("figures").first {
             $0["name"] == name && $0["scope"] == scope
         }
         let isProbe = self.measures.isFromProbe(subject)
-        let definition = isProbe ? Self.probeDefinition(subject.metric) : subject.metric.definition
+        let definition = isProbe ? Self.describeProbeMetric(subject.metric) : subject.metric.definition
         return [
-            "name": name, "scope": scope, "text": .string(RunMetricFormat.text(reading, subject.unit)),
-            "value": reading.value.map { RunMetricFormat.number($0, subject.unit) } ?? .null,
+            "name": name, "scope": scope, "text": .string(RunMetricFormat.format(reading, unit: subject.unit)),
+            "value": reading.value.map { RunMetricFormat.jsonNumber($0, unit: subject.unit) } ?? .null,
             "unit": .string(RunMetricFormat.unitName(subject.unit)),
             "why": reading.caveat.map { .string($0) } ?? .null,
             "definition": .string(definition), "previous": former?["text"] ?? .null,

@@ -11,8 +11,8 @@ struct SimulatedVersusReal {
     let real: JSONValue
 
     private var lines: [(simulated: JSONValue, real: JSONValue)] {
-        self.simulated.list("expectations").compactMap { line in
-            self.real.list("expectations").first { $0["text"] == line["text"] }.map { (line, $0) }
+        self.simulated.arrayMember("expectations").compactMap { line in
+            self.real.arrayMember("expectations").first { $0["text"] == line["text"] }.map { (line, $0) }
         }
     }
 
@@ -34,7 +34,7 @@ struct SimulatedVersusReal {
         ["agree": .bool(self.agrees), "simulation": self.simulated, "real": self.real]
     }
 
-    func text(_ style: TextStyle) -> String {
+    func render(_ style: TextStyle) -> String {
         var table = ReportTable(indent: 2, headings: ["", "expected", "simulation", "real"])
         for (simulated, real) in self.lines {
             let cells = [simulated, real].map { line -> TableCell in
@@ -50,7 +50,7 @@ struct SimulatedVersusReal {
             .compactMap { $0["reason"]?.string }
         let verdict =
             self.isInconclusive
-            ? VerdictLabel.inconclusive.text(style) + ": " + (reasons.first ?? "")
+            ? VerdictLabel.inconclusive.styledText(style) + ": " + (reasons.first ?? "")
             : self.agrees
                 ? style.green("the simulated and real runs agree")
                 : style.red("the simulated and real runs differ")

@@ -10,7 +10,7 @@ extension ExperimentRun {
     /// Heals all faults and stops the traffic; an awaited program's own faults last until it exits.
     func healAndStopTraffic() async {
         let isInUse = self.plan.waitsForProgram && self.program?.end == nil
-        await self.steps.heal(isInUse: isInUse)
+        await self.steps.healRemainingFaults(isProgramRunning: isInUse)
         var hasFaults = isInUse ? await self.steps.hasActiveFaults { _ in true } : false
         if !hasFaults {
             await self.awaitConvergence()
@@ -19,7 +19,7 @@ extension ExperimentRun {
         await self.stopTraffic()
         if isInUse, !hasFaults { hasFaults = await self.steps.hasActiveFaults { _ in true } }
         guard hasFaults else { return }
-        await self.steps.heal(isInUse: false)
+        await self.steps.healRemainingFaults(isProgramRunning: false)
         await self.awaitConvergence()
     }
 
@@ -47,7 +47,7 @@ extension ExperimentRun {
     /// Waits for the last writes to replicate, since a write in flight cannot be judged lost.
     func awaitLastWrites() async {
         guard self.events.difference == nil, !self.cluster.isGone else { return }
-        guard self.steps.lostRegions.isEmpty else { return await self.awaitSurvivors() }
+        guard self.steps.lostRegions.isEmpty else { return await self.awaitSurvivingRegionsInSync() }
         // A request can execute after its client exits, and a comparison waits only for earlier
         // writes. A shared cluster may never become idle.
         let deadline = self.loop.now + 5_000_000_000
@@ -59,12 +59,12 @@ extension ExperimentRun {
     }
 
     /// Waits until the surviving regions have each other's writes, or for a minute.
-    private func awaitSurvivors() async {
+    private func awaitSurvivingRegionsInSync() async {
         let deadline = self.loop.now + .seconds(60)
         repeat {
             // The nodes' parts of the record lag behind the gateway's.
             await self.loop.sleep(milliseconds: 1_000)
-        } while await self.verdict.evaluate(self.snapshot().events, \.unreplicatedCount) != 0
+        } while await self.verdict.measureHistory(self.makeProgressSnapshot().events, \.unreplicatedCount) != 0
             && self.loop.now < deadline && !self.isInterrupted && !self.cluster.isGone
     }
 
@@ -77,18 +77,18 @@ extension ExperimentRun {
     /// Keeps the traffic going until the clients have recovered and failed back, within limits.
     private func awaitClientRecovery() async {
         guard self.events.firstRequest != nil else { return }
-        let wait = RecoveryWait(self.plan, since: self.loop.now)
+        let wait = RecoveryWaitPolicy(self.plan, since: self.loop.now)
         var checkAt = wait.earliestEnd
         var reason: String?
         while !self.isInterrupted, self.program?.end == nil, !self.cluster.isGone {
-            await self.tick()
+            await self.sleepAndPollTraffic()
             let now = self.loop.now
             guard now >= checkAt else { continue }
             let isFailing = !self.live.failingRegions(at: now).isEmpty
             if isFailing, !wait.isOverdue(at: now) { continue }
             // Generated load never falls silent, so it has recovered unless its requests fail.
             if self.plan.hasLoad, !isFailing, self.steps.lostRegions.isEmpty { return }
-            let result = await self.check(wait, at: now)
+            let result = await self.checkRecovery(wait, at: now)
             guard let next = result.reason else {
                 self.events.observation.until = result.until
                 if wait.awaitsRecovery { self.events.observation.ending = .complete }
@@ -100,14 +100,14 @@ extension ExperimentRun {
     }
 
     /// Measures the record, and returns how far it reached and what the run must still wait for.
-    private func check(_ wait: RecoveryWait, at now: Nanoseconds) async
+    private func checkRecovery(_ wait: RecoveryWaitPolicy, at now: Nanoseconds) async
         -> (until: Nanoseconds?, reason: String?)
     {
-        var events = self.snapshot().events
+        var events = self.makeProgressSnapshot().events
         events.observation.ending = .complete
         var result: (until: Nanoseconds?, reason: String?)?
-        MainLoop.start { [events] in
-            let found = await self.verdict.evaluate(events) {
+        MainLoop.startTask { [events] in
+            let found = await self.verdict.measureHistory(events) {
                 (until: $0.observation.until, reason: wait.reasonToWait($0, at: now))
             }
             result = found ?? (nil, nil)
@@ -115,7 +115,7 @@ extension ExperimentRun {
         // Reading a backlog of the record in one piece would stall the load and the probe.
         while true {
             if let result { return result }
-            await self.tick()
+            await self.sleepAndPollTraffic()
         }
     }
 
@@ -140,7 +140,7 @@ extension ExperimentRun {
                 self.progress.log("waiting for the program to exit; Ctrl-C stops it")
                 self.isMeasured = true
                 while !self.isEnded, program.end == nil, !self.cluster.isGone {
-                    await self.tick()
+                    await self.sleepAndPollTraffic()
                 }
                 self.isMeasured = false
                 self.events.isCutShort = program.end == nil

@@ -23,32 +23,32 @@ import UserText
     let plan: ExperimentPlan
     let directory: RunDirectory
     let loop: EventLoop
-    let cluster: RunCluster
+    let cluster: TestClusterHandle
     let progress: RunProgress
     var events = RunEvents()
-    var live: LiveTraffic
+    var live: LiveTrafficMonitor
     var program: ManagedProgram?
     /// The setup commands, whose background processes keep running until the end.
     private var setups: [ManagedProgram] = []
     var load: LoadGenerator?
-    private(set) var probe: Probe?
+    private(set) var probe: ServiceProbe?
     let steps: StepExecutor
-    private let barriers: StepBarriers
-    private let runbook: Runbook
+    private let barriers: GatewayRequestBarriers
+    private let runbook: TableStepExecutor
     /// The number of step chains and related tasks that are still running.
     private var inFlight = 0
     /// The expected end of the last step, measured from the first request.
     private var plannedEnd: Nanoseconds
-    private let functions: LoadTriggers
-    private(set) lazy var verdict = LiveVerdict(
+    private let functions: WorkloadStreamTriggers
+    private(set) lazy var verdict = LiveVerdictPublisher(
         self.plan,
         self.cluster,
         of: self.directory,
         on: self.loop,
         attempts: { [unowned self] in self.load?.attempts },
-        takeSnapshot: { [unowned self] in self.snapshot() }
+        takeSnapshot: { [unowned self] in self.makeProgressSnapshot() }
     )
-    private var state = LiveVerdict.State.preparing
+    private var state = LiveVerdictPublisher.State.preparing
     /// Whether measurement is complete and the run only waits for the program to exit.
     var isMeasured = false
     var isEnded = false
@@ -57,7 +57,7 @@ import UserText
     init(
         _ plan: ExperimentPlan,
         _ directory: RunDirectory,
-        _ cluster: RunCluster,
+        _ cluster: TestClusterHandle,
         _ progress: RunProgress,
         on loop: EventLoop
     ) {
@@ -66,13 +66,13 @@ import UserText
         self.cluster = cluster
         self.progress = progress
         self.loop = loop
-        self.live = LiveTraffic(cluster.records[0], since: .max)
-        self.runbook = Runbook(cluster, file: directory.tablesInUse, plan.time, on: loop)
+        self.live = LiveTrafficMonitor(cluster.records[0], since: .max)
+        self.runbook = TableStepExecutor(cluster, file: directory.tablesInUse, plan.time, on: loop)
         self.steps = StepExecutor(plan, cluster, progress, self.runbook, on: loop)
-        self.barriers = StepBarriers(cluster, on: loop)
+        self.barriers = GatewayRequestBarriers(cluster, on: loop)
         self.plannedEnd = plan.end
-        self.functions = LoadTriggers(cluster: cluster, loop: loop)
-        progress.begin()
+        self.functions = WorkloadStreamTriggers(cluster: cluster, loop: loop)
+        progress.resetLogTimer()
     }
 
     /// The clock at the program's first request; now, before there was one.
@@ -80,19 +80,19 @@ import UserText
 
     func run() async throws(ClusterError) -> RunEvents {
         let signals = InheritedProcessState.stopSignals.compactMap { number in
-            try? self.loop.onSignal(number) { self.interrupt() }
+            try? self.loop.onSignal(number) { self.handleInterrupt() }
         }
         self.verdict.onRejection = { [progress] in
             progress.log(
                 "another run is using this cluster: each run also measures the other's requests"
             )
         }
-        self.verdict.begin()
+        self.verdict.startPublishing()
         defer {
-            self.verdict.end()
+            self.verdict.stopPublishing()
             for signal in signals { signal.cancel() }
         }
-        try await self.prepare()
+        try await self.prepareCluster()
         // Health checks have been failing while their table was missing.
         if self.plan.isRouted, let table = self.plan.topology.routing?.table {
             self.progress.log("health checks read \(table)")
@@ -103,14 +103,14 @@ import UserText
         try await self.startTrafficAndBarriers()
         if self.probe == nil { await self.waitForFirstRequest() }
         if self.program?.end != nil, !self.isInterrupted, self.probe == nil,
-            await self.cluster.isUnused(since: requestsBefore)
+            await self.cluster.hasNoRequests(since: requestsBefore)
         {
             self.progress.console.warnOfNoRequests()
         }
         self.state = .running
         if self.events.firstRequest != nil { await self.runSteps() }
         // Without any request, the barriers are still being removed.
-        while self.inFlight > 0 { await self.tick() }
+        while self.inFlight > 0 { await self.sleepAndPollTraffic() }
         self.state = .settling
         await self.healAndStopTraffic()
         if self.plan.measuresDeliveries {
@@ -131,8 +131,8 @@ import UserText
     }
 
     /// Returns the run's current state, for the dashboard.
-    func snapshot() -> LiveVerdict.RunSnapshot {
-        var snapshot = LiveVerdict.RunSnapshot(state: self.state, events: self.events)
+    func makeProgressSnapshot() -> LiveVerdictPublisher.RunSnapshot {
+        var snapshot = LiveVerdictPublisher.RunSnapshot(state: self.state, events: self.events)
         snapshot.events.findings = self.runbook.findings
         snapshot.events.observation.probe = self.probe?.calls
         snapshot.events.observation.lostRegions = self.steps.lostRegions
@@ -143,11 +143,11 @@ import UserText
         snapshot.faultAt = faults.compactMap(\.begunAt).min()
         guard self.events.firstRequest != nil else { return snapshot }
         snapshot.unserved = self.live.failingRegions(at: self.loop.now)
-        snapshot.waiting = self.live.stalledCount(at: self.loop.now)
+        snapshot.waiting = self.live.stalledRequestCount(at: self.loop.now)
         return snapshot
     }
 
-    private func interrupt() {
+    private func handleInterrupt() {
         // Measurement is complete, so an interrupt only stops the wait for the program.
         guard !self.isMeasured || self.isEnded else {
             self.isEnded = true
@@ -165,7 +165,7 @@ import UserText
         self.progress.log(
             "interrupted: healing faults and writing the report; press Ctrl-C again to stop now"
         )
-        MainLoop.start {
+        MainLoop.startTask {
             await self.steps.stopPrograms()
             // Without any measured request, the program has no reason to continue.
             if self.events.firstRequest == nil { await self.program?.stop() }
@@ -179,7 +179,7 @@ import UserText
         RunEnvironment(self.plan, self.cluster, self.directory)
     }
 
-    private func prepare() async throws(ClusterError) {
+    private func prepareCluster() async throws(ClusterError) {
         if self.plan.isRouted, self.cluster.state.globalPort == nil {
             throw ClusterError(
                 "the experiment needs a global endpoint, but \(self.cluster.state.name) has none",
@@ -199,9 +199,9 @@ import UserText
         if case .load(let load) = self.plan.traffic {
             let names = [load.table] + load.idleTables
             let regions = self.cluster.state.regions.map(\.name)
-            try await maker.createTables(names.map { self.plan.applyingConsistency(to: load.table($0, in: regions)) })
+            try await maker.createTables(names.map { self.plan.applyingConsistency(to: load.tableCreationPlan($0, in: regions)) })
             for region in try await self.functions.regionsWithoutTrigger(among: load.triggers) {
-                try await self.setUp(LoadTriggers.command(in: region))
+                try await self.runSetupCommand(WorkloadStreamTriggers.addTriggerCommand(in: region))
             }
         }
         for file in self.plan.tables {
@@ -212,10 +212,10 @@ import UserText
         }
         guard let setup = self.plan.setup else { return }
         self.progress.log("setup: \(setup)")
-        try await self.setUp(setup)
+        try await self.runSetupCommand(setup)
     }
 
-    private func setUp(_ line: String) async throws(ClusterError) {
+    private func runSetupCommand(_ line: String) async throws(ClusterError) {
         let program = try self.startShell(line)
         self.program = program
         self.setups.append(program)
@@ -257,16 +257,16 @@ import UserText
         do throws(ClusterError) {
             if self.probe == nil { try self.startTraffic() }
         } catch {
-            for group in groups { await self.barriers.release(group.key) }
+            for group in groups { await self.barriers.release(request: group.key) }
             throw error
         }
         for (request, heads) in groups {
-            self.startConcurrently { await self.runSteps(heads.map(\.index), at: request) }
+            self.startConcurrently { await self.runSteps(heads.map(\.index), atRequest: request) }
         }
     }
 
     private func startTraffic() throws(ClusterError) {
-        self.live = LiveTraffic(self.cluster.records[0], since: self.loop.now)
+        self.live = LiveTrafficMonitor(self.cluster.records[0], since: self.loop.now)
         switch self.plan.traffic {
         case .program(let line):
             self.progress.log("program: \(line)")
@@ -306,10 +306,10 @@ import UserText
     }
 
     /// Waits for the probe's first success, from which the steps count, and starts its schedule.
-    private func startProbe(_ plan: ProbePlan) async -> Bool {
+    private func startProbe(_ plan: ProbeSettings) async -> Bool {
         let lines = self.environment.program.lines
         let directory = plan.directory ?? self.plan.directory
-        let probe = Probe(plan, environment: lines, directory: directory, on: self.loop)
+        let probe = ServiceProbe(plan, environment: lines, directory: directory, on: self.loop)
         self.probe = probe
         self.progress.log("probe: \(Escape.terminal(plan.text)), \(plan.callsPerSecond)/s")
         let begun = self.loop.now
@@ -373,7 +373,7 @@ import UserText
     /// Runs work beside the steps; ``runSteps()`` waits for it.
     private func startConcurrently(_ work: @escaping @MainLoop () async -> Void) {
         self.inFlight += 1
-        MainLoop.start {
+        MainLoop.startTask {
             await work()
             self.inFlight -= 1
         }
@@ -387,17 +387,17 @@ import UserText
         }
         for (time, index) in heads.sorted(by: <) {
             guard await self.wait(until: time) else { break }
-            self.steps.resolvePlaceholder(in: index, busiest: self.live.busiest ?? self.cluster.state.regions[0].name)
+            self.steps.substituteBusiestRegion(inStep: index, with: self.live.busiest ?? self.cluster.state.regions[0].name)
             self.startConcurrently {
-                let end = await self.begin(index, due: origin + steps[index].at)
-                await self.runChain(after: index, end: end)
+                let end = await self.beginStep(index, due: origin + steps[index].at)
+                await self.runDependentSteps(after: index, end: end)
             }
         }
         while self.inFlight > 0 {
-            await self.tick()
+            await self.sleepAndPollTraffic()
             if self.loop.now > self.deadline { await self.steps.stopPrograms() }
             // A template may go on for hours.
-            if self.isInterrupted || self.program?.end != nil { self.steps.stopTemplates() }
+            if self.isInterrupted || self.program?.end != nil { self.steps.stopFISExperiments() }
         }
         // Wait for timed faults to expire; those that commands injected share the commands'
         // deadline.
@@ -406,7 +406,7 @@ import UserText
             guard await self.steps.hasActiveFaults(including: { $0.remainingMs != nil && isInTime }) else {
                 return
             }
-            await self.tick()
+            await self.sleepAndPollTraffic()
         }
     }
 
@@ -414,18 +414,18 @@ import UserText
     private static let idleMax: Nanoseconds = .seconds(60)
 
     /// Runs the steps that begin at one request, in the order of the file, and then releases it.
-    private func runSteps(_ heads: [Int], at request: UInt64) async {
+    private func runSteps(_ heads: [Int], atRequest request: UInt64) async {
         var isIdle: Bool {
             !self.plan.waitsForProgram && self.events.firstRequest != nil
                 && self.loop.now > self.barriers.countedAt + Self.idleMax
         }
-        while !self.barriers.isReached(request), self.barriers.failure == nil, !self.isInterrupted,
+        while !self.barriers.hasReached(request: request), self.barriers.failure == nil, !self.isInterrupted,
             self.program?.end == nil, !isIdle
         {
-            await self.loop.sleep(milliseconds: StepBarriers.pollMilliseconds)
+            await self.loop.sleep(milliseconds: GatewayRequestBarriers.pollMilliseconds)
         }
-        guard self.barriers.isReached(request), !self.isInterrupted else {
-            return await self.skipSteps(heads, at: request)
+        guard self.barriers.hasReached(request: request), !self.isInterrupted else {
+            return await self.skipSteps(heads, atRequest: request)
         }
         self.live.poll()
         // The history does not have a request that is held.
@@ -433,32 +433,32 @@ import UserText
             self.events.firstRequest ?? self.live.firstRequest ?? self.loop.now
         for index in heads {
             let step = self.plan.steps[index]
-            if let barrier = step.barrier { self.barriers.update(barrier) }
-            self.steps.resolvePlaceholder(in: index, busiest: self.barriers.status.busiest ?? "")
+            if let barrier = step.barrier { self.barriers.updateBarrier(barrier) }
+            self.steps.substituteBusiestRegion(inStep: index, with: self.barriers.status.busiest ?? "")
             self.plannedEnd = max(self.plannedEnd, self.loop.now - self.origin + step.duration)
-            let end = await self.begin(index, due: self.loop.now)
-            self.startConcurrently { await self.runChain(after: index, end: end) }
+            let end = await self.beginStep(index, due: self.loop.now)
+            self.startConcurrently { await self.runDependentSteps(after: index, end: end) }
         }
-        await self.barriers.release(request)
+        await self.barriers.release(request: request)
         // The request may have passed before its steps took effect.
-        if let failure = self.barriers.failure { self.steps.skip(heads[0], because: failure) }
+        if let failure = self.barriers.failure { self.steps.skipStep(heads[0], because: failure) }
     }
 
-    private func skipSteps(_ heads: [Int], at request: UInt64) async {
-        await self.barriers.release(request)
+    private func skipSteps(_ heads: [Int], atRequest request: UInt64) async {
+        await self.barriers.release(request: request)
         let status = self.barriers.status
-        let count = DisplayFormat.count(Int(status.requests), "item request")
+        let count = DisplayFormat.pluralize(Int(status.requests), "item request")
         let reason = "request \(request) was never reached: clients sent only \(count)"
         for index in heads {
-            self.steps.resolvePlaceholder(in: index, busiest: status.busiest ?? "(the busiest region)")
+            self.steps.substituteBusiestRegion(inStep: index, with: status.busiest ?? "(the busiest region)")
             guard !self.isInterrupted else { continue }
-            self.steps.skip(index, because: self.barriers.failure ?? reason)
-            await self.runChain(after: index, end: self.loop.now)
+            self.steps.skipStep(index, because: self.barriers.failure ?? reason)
+            await self.runDependentSteps(after: index, end: self.loop.now)
         }
     }
 
     /// Runs the steps that follow one with `after`; a failure skips the rest.
-    private func runChain(after first: Int, end firstEnd: Nanoseconds) async {
+    private func runDependentSteps(after first: Int, end firstEnd: Nanoseconds) async {
         let steps = self.plan.steps
         var end = firstEnd
         for index in steps.indices.dropFirst(first + 1) {
@@ -471,14 +471,14 @@ import UserText
                     return
                 }
             }
-            if hasFailed { self.steps.skip(index) } else { end = await self.begin(index, due: due) }
+            if hasFailed { self.steps.skipStep(index) } else { end = await self.beginStep(index, due: due) }
         }
     }
 
     /// Begins a step and returns its end, which for a timed fault does not depend on its probes.
     ///
     /// A fault that begins at a request has taken effect when this returns.
-    private func begin(_ index: Int, due: Nanoseconds) async -> Nanoseconds {
+    private func beginStep(_ index: Int, due: Nanoseconds) async -> Nanoseconds {
         let step = self.plan.steps[index]
         guard step.isFault, step.duration > 0 || step.lostRegion != nil else {
             await self.runStep(step, index: index, due: due)
@@ -490,7 +490,7 @@ import UserText
             if step.request != nil || step.selectsRequests { await self.endFault(index, at: end) }
         }
         guard step.barrier != nil else { return end }
-        await self.steps.awaitEffect(of: index, sentAt: due)
+        await self.steps.awaitFaultActive(of: index, sentAt: due)
         return self.loop.now + step.duration
     }
 
@@ -499,7 +499,7 @@ import UserText
         guard self.steps.results[index].fault != nil else { return }
         var reason: String?
         while self.loop.now < end, reason == nil, !self.isInterrupted, !self.cluster.isGone {
-            await self.tick(until: end)
+            await self.sleepAndPollTraffic(until: end)
             if self.program?.end != nil {
                 reason = "the program has ended"
             } else if self.plan.healsAtLimit, self.verdict.isDowntimeExceeded {
@@ -516,8 +516,8 @@ import UserText
             self.progress.logStep(self.steps.results[index].step, at: self.loop.now - self.origin)
         }
         let now = self.loop.now
-        if due > now { self.loop.timer(afterNanoseconds: due - now, announce) } else { announce() }
-        await self.steps.execute(index, due: due, origin: self.origin) {
+        if due > now { self.loop.startTimer(afterNanoseconds: due - now, announce) } else { announce() }
+        await self.steps.executeStep(index, due: due, origin: self.origin) {
             (line) throws(ClusterError) in
             try self.startShell(line)
         }
@@ -530,13 +530,13 @@ import UserText
     private func wait(until time: Nanoseconds) async -> Bool {
         while self.loop.now < time {
             guard !self.isInterrupted, self.program?.end == nil else { return false }
-            await self.tick(until: time)
+            await self.sleepAndPollTraffic(until: time)
         }
         return !self.isInterrupted
     }
 
     /// Sleeps briefly, then reads new traffic and reports progress.
-    func tick(until time: Nanoseconds = .max) async {
+    func sleepAndPollTraffic(until time: Nanoseconds = .max) async {
         let rest = time == .max ? 100 : min(100, (time - min(time, self.loop.now)) / 1_000_000 + 1)
         await self.loop.sleep(milliseconds: rest)
         if self.events.programEndedAt == nil, self.program?.end != nil {

@@ -17,7 +17,7 @@ import TemporaryClusters
     }
 
     private let file: FISTemplateFile
-    private let cluster: RunCluster
+    private let cluster: TestClusterHandle
     private let progress: RunProgress
     private let loop: EventLoop
     private let region: String
@@ -30,7 +30,7 @@ import TemporaryClusters
     /// The time that a new alarm with a one-minute period needs to reach a state.
     private static let alarmTimeout: Nanoseconds = .seconds(90)
 
-    init(_ file: FISTemplateFile, _ cluster: RunCluster, _ progress: RunProgress, on loop: EventLoop) {
+    init(_ file: FISTemplateFile, _ cluster: TestClusterHandle, _ progress: RunProgress, on loop: EventLoop) {
         self.file = file
         self.cluster = cluster
         self.progress = progress
@@ -49,7 +49,7 @@ import TemporaryClusters
         var request = self.file.request
         if self.cluster.isOwn {
             try await self.tagTables()
-            request["stopConditions"] = try await self.stopConditions()
+            request["stopConditions"] = try await self.prepareStopConditions()
         }
         guard !self.isStopRequested else {
             return Outcome(problem: "the template was stopped before it started")
@@ -76,7 +76,7 @@ import TemporaryClusters
         let hint = self.file.duration > .seconds(120) ? "; to shorten it: --minute 2s" : ""
         let length = DisplayFormat.duration(self.file.duration)
         self.progress.log("experiment \(id) in \(self.region) takes \(length)\(hint)")
-        return try await self.follow(id, onFault)
+        return try await self.pollExperiment(id, onFault: onFault)
     }
 
     private func callFIS(
@@ -84,7 +84,7 @@ import TemporaryClusters
         _ path: String,
         _ body: JSONValue? = nil
     ) async throws(ClusterError) -> JSONValue {
-        try await self.cluster.call("fis", in: self.region, method, path, body)
+        try await self.cluster.callService("fis", in: self.region, method: method, path: path, body: body)
     }
 
     // MARK: Preparing a new cluster
@@ -96,19 +96,19 @@ import TemporaryClusters
         var tables: [(name: String, arn: JSONValue, tags: [JSONValue])] = []
         var pages = ListTablesPaginator()
         while let request = pages.nextRequest {
-            pages.add(try await client.call("ListTables", request, in: self.region))
+            pages.add(try await client.callOperation("ListTables", request, in: self.region))
         }
         for name in pages.names {
-            let table = try await client.describe(name, in: self.region)
-            guard table?.list("Replicas").isEmpty == false, let arn = table?["TableArn"] else {
+            let table = try await client.describeTable(name, in: self.region)
+            guard table?.arrayMember("Replicas").isEmpty == false, let arn = table?["TableArn"] else {
                 continue
             }
-            let page = try await client.call(
+            let page = try await client.callOperation(
                 "ListTagsOfResource",
                 ["ResourceArn": arn],
                 in: self.region
             )
-            tables.append((name, arn, page.list("Tags")))
+            tables.append((name, arn, page.arrayMember("Tags")))
         }
         for wanted in self.file.template.tableTags {
             let tags = wanted.map { tag -> JSONValue in
@@ -117,7 +117,7 @@ import TemporaryClusters
             guard !tables.contains(where: { tags.allSatisfy($0.tags.contains) }) else { continue }
             for table in tables {
                 let order: JSONValue = ["ResourceArn": table.arn, "Tags": .array(tags)]
-                _ = try await client.call("TagResource", order, in: self.region)
+                _ = try await client.callOperation("TagResource", order, in: self.region)
                 let text = wanted.map(\.text).joined(separator: ", ")
                 self.progress.log("no table had the tag \(text): tagging \(table.name)")
             }
@@ -125,18 +125,18 @@ import TemporaryClusters
     }
 
     /// Returns the stop conditions whose alarms exist, after waiting for those to have data.
-    private func stopConditions() async throws(ClusterError) -> JSONValue {
+    private func prepareStopConditions() async throws(ClusterError) -> JSONValue {
         var kept: [JSONValue] = []
         let deadline = self.loop.now + Self.alarmTimeout
         for arn in self.file.template.stopAlarms {
-            guard let state = try await self.state(of: arn) else {
+            guard let state = try await self.fetchAlarmState(of: arn) else {
                 self.progress.log("ignoring a stop condition: there is no alarm \(arn)")
                 continue
             }
             kept.append(["source": "aws:cloudwatch:alarm", "value": .string(arn)])
             guard state == "INSUFFICIENT_DATA" else { continue }
             self.progress.log("waiting until this alarm has data: \(arn)")
-            while self.loop.now < deadline, !self.isStopRequested, try await self.state(of: arn) == state
+            while self.loop.now < deadline, !self.isStopRequested, try await self.fetchAlarmState(of: arn) == state
             {
                 await self.loop.sleep(milliseconds: 200)
             }
@@ -144,28 +144,28 @@ import TemporaryClusters
         return kept.isEmpty ? [["source": "none"]] : .array(kept)
     }
 
-    private func state(of arn: String) async throws(ClusterError) -> String? {
+    private func fetchAlarmState(of arn: String) async throws(ClusterError) -> String? {
         let region = ARNParts(arn)?.region ?? self.region
         guard let name = ARNParts(arn)?.name,
             self.cluster.state.regions.contains(where: { $0.name == region })
         else { return nil }
-        let response = try await self.cluster.call(
+        let response = try await self.cluster.callService(
             "monitoring",
             in: region,
-            "POST",
-            "/",
-            ["AlarmNames": [.string(name)], "AlarmTypes": ["MetricAlarm", "CompositeAlarm"]],
+            method: "POST",
+            path: "/",
+            body: ["AlarmNames": [.string(name)], "AlarmTypes": ["MetricAlarm", "CompositeAlarm"]],
             target: "GraniteServiceVersion20100801.DescribeAlarms"
         )
-        let alarms = response.list("MetricAlarms") + response.list("CompositeAlarms")
+        let alarms = response.arrayMember("MetricAlarms") + response.arrayMember("CompositeAlarms")
         return alarms.first?["StateValue"]?.string
     }
 
     // MARK: Following
 
-    private func follow(
+    private func pollExperiment(
         _ id: String,
-        _ onFault: (String, ActionFault) -> Void
+        onFault: (String, ActionFault) -> Void
     ) async throws(ClusterError) -> Outcome {
         var hasStopped = false
         var faults: Set<String> = []
@@ -179,7 +179,7 @@ import TemporaryClusters
                 }
                 self.logIfFinished(action)
             }
-            if Self.status(of: experiment).isFinal { return self.outcome(of: experiment, hasStopped: hasStopped) }
+            if Self.parseStatus(of: experiment).isFinal { return self.outcome(of: experiment, hasStopped: hasStopped) }
             if self.isStopRequested, !hasStopped {
                 // The request is rejected if the experiment has already ended.
                 hasStopped = (try? await self.callFIS("DELETE", "/experiments/\(id)")) != nil
@@ -188,12 +188,12 @@ import TemporaryClusters
         }
     }
 
-    private static func status(of json: JSONValue) -> FISStatus {
+    private static func parseStatus(of json: JSONValue) -> FISStatus {
         FISStatus(rawValue: json["state"]?["status"]?.string ?? "") ?? .failed
     }
 
     private func logIfFinished(_ action: JSONValue.Member) {
-        let status = Self.status(of: action.value)
+        let status = Self.parseStatus(of: action.value)
         guard status.isFinal, self.finalStatuses.updateValue(status, forKey: action.name) == nil else {
             return
         }
@@ -210,7 +210,7 @@ import TemporaryClusters
             self.progress.log(reason)
             return Outcome(finding: "failed by \(state?["error"]?["location"]?.string ?? "?")")
         }
-        let status = Self.status(of: experiment)
+        let status = Self.parseStatus(of: experiment)
         if status == .stopped, hasStopped {
             let isComplete = self.faultCount > 0 && !self.finalStatuses.values.contains(.cancelled)
             return Outcome(

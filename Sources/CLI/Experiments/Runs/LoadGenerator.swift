@@ -14,7 +14,7 @@ extension LoadPlan {
     }
 
     /// Describes one of the load's tables.
-    func table(_ name: String, in regions: [String]) -> TableCreationPlan {
+    func tableCreationPlan(_ name: String, in regions: [String]) -> TableCreationPlan {
         var table = TableCreationPlan(name, key: "pk", in: regions)
         if !self.triggers.isEmpty {
             table.request["StreamSpecification"] = [
@@ -37,7 +37,7 @@ extension LoadPlan {
     private let endpoints: [LoadEndpoint]
     private var timer: LoopTimer?
     /// The clients' cache accesses so far.
-    private(set) var caches = CacheLog()
+    private(set) var caches = CacheAccessLog()
 
     /// Creates the clients, and throws if the cluster lacks a cache that they must use.
     init(
@@ -75,10 +75,10 @@ extension LoadPlan {
 
     func start() {
         let now = self.loop.now
-        for client in self.clients { client.begin(at: now) }
+        for client in self.clients { client.start(at: now) }
         // Each turn makes the requests that are due since the last one.
-        self.timer = self.loop.timer(afterNanoseconds: 1_000_000, everyNanoseconds: 1_000_000) {
-            for client in self.clients { client.makeDueRequests() }
+        self.timer = self.loop.startTimer(afterNanoseconds: 1_000_000, everyNanoseconds: 1_000_000) {
+            for client in self.clients { client.sendDueRequests() }
         }
     }
 
@@ -120,7 +120,7 @@ private final class LoadClient {
     /// The clients' home region.
     private let region: String
     private(set) var endpoint: LoadEndpoint
-    var onCacheAccess: (CacheLog.Access) -> Void = { _ in }
+    var onCacheAccess: (CacheAccessLog.Access) -> Void = { _ in }
     private let interval: UInt64
     private var nextStart: UInt64 = 0
     /// Tells this run's writes from those of others in the same cluster.
@@ -157,19 +157,19 @@ private final class LoadClient {
         self.idle = []
     }
 
-    func begin(at time: UInt64) {
+    func start(at time: UInt64) {
         self.nextStart = time
         self.run = time / 1_000_000
     }
 
-    func makeDueRequests() {
+    func sendDueRequests() {
         while self.nextStart <= self.loop.now {
             self.sendRequest(at: self.nextStart)
             self.nextStart += self.interval
         }
     }
 
-    private func key(isRead: Bool) -> String {
+    private func nextKey(isRead: Bool) -> String {
         let number = self.random.next()
         guard self.plan.items == .new else {
             let number = number % UInt64(self.plan.itemCount(of: self.region))
@@ -185,7 +185,7 @@ private final class LoadClient {
         self.count += 1
         let mayWrite = self.plan.writers?.contains(self.region) ?? true
         let isRead = self.random.next() % 100 < UInt64(self.plan.reads) || !mayWrite
-        let (key, name) = (self.key(isRead: isRead), "\(self.region)#\(self.run)-\(self.count)")
+        let (key, name) = (self.nextKey(isRead: isRead), "\(self.region)#\(self.run)-\(self.count)")
         let (pk, write): (JSONValue, JSONValue) = (["S": .string(key)], ["S": .string(name)])
         var body: JSONValue = isRead ? ["Key": ["pk": pk]] : ["Item": ["pk": pk, "w": write]]
         if isRead, self.plan.readsStrongly { body["ConsistentRead"] = true }
@@ -201,16 +201,16 @@ private final class LoadClient {
         let tables = self.tables.prefix(isRead ? 1 : .max)
         var (open, worst) = (tables.count, ClientAttempt.Outcome.served)
         for table in tables {
-            let body = body.adding(["TableName": .string(table)])
-            self.send(isRead ? "GetItem" : "PutItem", body, until: start + ClientAttempt.timeout) {
+            let body = body.addingMembers(["TableName": .string(table)])
+            self.sendOperation(isRead ? "GetItem" : "PutItem", body: body, until: start + ClientAttempt.timeout) {
                 reply in
                 let response: ClientAttempt.Outcome =
                     reply.map { $0.status == 200 || $0.isConflict ? .served : .failed } ?? .none
                 if endpoint.isCache, let reply, reply.status == 200 {
                     self.onCacheAccess(
-                        CacheLog.Access(
+                        CacheAccessLog.Access(
                             !isRead ? .write : reply.isHit ? .hit : .miss,
-                            Span(start, self.loop.now),
+                            HistoryInterval(start, self.loop.now),
                             in: endpoint.rank,
                             item: "\(table)/\(key)",
                             write: isRead ? reply.write : name
@@ -226,11 +226,11 @@ private final class LoadClient {
         }
     }
 
-    private func send(
+    private func sendOperation(
         _ operation: String,
-        _ body: JSONValue,
+        body: JSONValue,
         until deadline: UInt64,
-        _ done: @escaping (ReceivedResponse?) -> Void
+        completion done: @escaping (ReceivedResponse?) -> Void
     ) {
         self.busyCount += 1
         let port = self.endpoint.port
@@ -244,7 +244,7 @@ private final class LoadClient {
             "Authorization",
             "AWS4-HMAC-SHA256 Credential=\(scope), SignedHeaders=host, Signature=0"
         )
-        connection.send(builder.bytes(body: body.serialized()), until: deadline) { reply in
+        connection.send(builder.serialize(body: body.serialized()), until: deadline) { reply in
             self.busyCount -= 1
             done(reply)
             guard reply != nil, !isOwn, port == self.endpoint.port else {

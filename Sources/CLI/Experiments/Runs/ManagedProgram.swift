@@ -7,7 +7,7 @@ public import Topology
 /// A command that a run started, together with its process group.
 @MainLoop public final class ManagedProgram {
     /// How a process ended.
-    public enum End: Equatable, Sendable {
+    public enum ExitReason: Equatable, Sendable {
         case status(Int64)
         case signal(Int32)
         /// The run stopped it.
@@ -31,10 +31,10 @@ public import Topology
     private var isGroupAlive = true
 
     private final class ExitState {
-        var end: End?
+        var end: ExitReason?
         var wasSignalled = false
 
-        func record(_ end: End) {
+        func recordExit(_ end: ExitReason) {
             // Most programs do not handle SIGTERM, and a shell reports that as status 128 + 15.
             let isDefaultTermination = [.signal(SIGTERM), .status(Int64(128 + SIGTERM))].contains(end)
             self.end = self.end ?? (self.wasSignalled && isDefaultTermination ? .stopped : end)
@@ -64,7 +64,7 @@ public import Topology
         command.output = output
         do throws(LoopError) {
             self.process = try loop.spawn(command) { [exitState] status, signal in
-                exitState.record(signal == 0 ? .status(status) : .signal(signal))
+                exitState.recordExit(signal == 0 ? .status(status) : .signal(signal))
             }
         } catch {
             throw ClusterError(
@@ -82,7 +82,7 @@ public import Topology
             kill -KILL -\(self.process.pid)
             """
         self.watchdog = try? loop.spawn(ChildProcess.Command("/bin/sh", ["-c", script])) { _, _ in }
-        self.timer = loop.timer(afterNanoseconds: 0, everyNanoseconds: 100_000_000) { self.checkProcessGroup() }
+        self.timer = loop.startTimer(afterNanoseconds: 0, everyNanoseconds: 100_000_000) { self.checkProcessGroup() }
     }
 
     /// Wraps a command line so that its exit status survives a signal.
@@ -97,12 +97,12 @@ public import Topology
     }
 
     /// How the program ended; nil while it runs.
-    var end: End? { self.exitState.end }
+    var end: ExitReason? { self.exitState.end }
 
     /// Whether the program was still running when it was signalled to stop.
     var wasSignalled: Bool { self.exitState.wasSignalled }
 
-    public func waitForExit() async -> End {
+    public func waitForExit() async -> ExitReason {
         while true {
             if let end = self.end { return end }
             await self.loop.sleep(milliseconds: 20)
@@ -123,19 +123,19 @@ public import Topology
     }
 
     /// Signals the whole process group.
-    private func send(_ signal: Int32) {
+    private func signalProcessGroup(_ signal: Int32) {
         self.checkProcessGroup()
         if self.end == nil { self.exitState.wasSignalled = true }
         if self.isGroupAlive { Glibc.kill(-self.process.pid, signal) }
     }
 
     /// Ends it and its children at once.
-    func kill() { self.send(SIGKILL) }
+    func kill() { self.signalProcessGroup(SIGKILL) }
 
     /// Sends SIGINT to the group, so that programs can print their results, and waits briefly.
     func interrupt() async {
         guard self.end == nil else { return }
-        self.send(SIGINT)
+        self.signalProcessGroup(SIGINT)
         let deadline = self.loop.now + 3_000_000_000
         while self.end == nil, self.loop.now < deadline { await self.loop.sleep(milliseconds: 20) }
     }
@@ -146,13 +146,13 @@ public import Topology
     ///
     /// - Returns: false if the program had to be killed.
     @discardableResult public func stop() async -> Bool {
-        self.send(SIGTERM)
+        self.signalProcessGroup(SIGTERM)
         let deadline = self.loop.now + 10_000_000_000
         while self.isGroupAlive, self.loop.now < deadline {
             await self.loop.sleep(milliseconds: 20)
             self.checkProcessGroup()
         }
-        self.send(SIGKILL)
+        self.signalProcessGroup(SIGKILL)
         self.releaseProcessGroup()
         guard self.end == nil else { return true }
         self.exitState.end = .stopped

@@ -30,7 +30,7 @@ public struct RunDirectory: Sendable {
         } catch {
             throw ClusterError(error.description, hint: "Choose another folder: ATOLL_DIR=/path")
         }
-        let known = self.all(name)
+        let known = self.allRuns(named: name)
         for old in known where Files.exists(old.cluster) { old.removeLeftovers() }
         // Prune separately, so that runs without a report never displace those with one.
         for hasReport in [true, false] {
@@ -39,7 +39,7 @@ public struct RunDirectory: Sendable {
         }
         let first = (known.last?.number ?? 0) + 1
         for number in first..<(first + 100) {
-            let directory = self.named(name, number: number)
+            let directory = self.directory(forRun: name, number: number)
             if mkdir(directory.path, 0o755) == 0 { return directory }
             guard errno == EEXIST else { break }
         }
@@ -51,7 +51,7 @@ public struct RunDirectory: Sendable {
 
     /// Deletes the cluster and history of a killed run, but not of one that is still running.
     private func removeLeftovers() {
-        let isRunning = Files.names(in: self.cluster).contains { name in
+        let isRunning = Files.entryNames(in: self.cluster).contains { name in
             let directory = ClusterDirectory(path: "\(self.cluster)/\(name)")
             return ClusterState.read(from: directory)?.isRunning ?? false
         }
@@ -61,12 +61,12 @@ public struct RunDirectory: Sendable {
     }
 
     /// The age threshold for leftovers, because a run that has just begun has no state file yet.
-    private static var anHourAgo: Int { Int(TimeText.now) - 3_600_000_000_000 }
+    private static var anHourAgo: Int { Int(LocalTimeFormat.now) - 3_600_000_000_000 }
 
     /// Every run of a name, the oldest first.
-    static func all(_ name: String) -> [RunDirectory] {
-        Files.names(in: self.root).filter { $0.hasPrefix(name + "-") }.compactMap { file in
-            Int(file.dropFirst(name.count + 1)).map { self.named(name, number: $0) }
+    static func allRuns(named name: String) -> [RunDirectory] {
+        Files.entryNames(in: self.root).filter { $0.hasPrefix(name + "-") }.compactMap { file in
+            Int(file.dropFirst(name.count + 1)).map { self.directory(forRun: name, number: $0) }
         }.sorted { $0.number < $1.number }
     }
 
@@ -75,7 +75,7 @@ public struct RunDirectory: Sendable {
         _ word: String?,
         where isWanted: (RunDirectory) -> Bool = { _ in true }
     ) -> RunDirectory? {
-        let wanted = self.names.flatMap { self.all($0) }.filter { run in
+        let wanted = self.names.flatMap { self.allRuns(named: $0) }.filter { run in
             let isMeant = word.map { $0 == run.name || $0 == run.folder }
             return (isMeant ?? true) && Files.exists(run.json) && isWanted(run)
         }
@@ -84,7 +84,7 @@ public struct RunDirectory: Sendable {
 
     /// The names of the runs that have a report.
     public static var names: [String] {
-        let files = Files.names(in: self.root).filter { Files.exists("\(root)/\($0)/report.json") }
+        let files = Files.entryNames(in: self.root).filter { Files.exists("\(root)/\($0)/report.json") }
         let names = files.compactMap { file in
             file.lastIndex(of: "-").map { String(file[..<$0]) }
         }
@@ -102,12 +102,12 @@ public struct RunDirectory: Sendable {
         )
     }
 
-    private static func named(_ name: String, number: Int) -> RunDirectory {
+    private static func directory(forRun name: String, number: Int) -> RunDirectory {
         RunDirectory(name: name, number: number, path: "\(self.root)/\(name)-\(number)")
     }
 
     /// Creates a temporary folder for a run that is not saved.
-    public static func temporary() throws(ClusterError) -> RunDirectory {
+    public static func createTemporary() throws(ClusterError) -> RunDirectory {
         RunDirectory(name: "demo", number: 0, path: try Files.createTemporaryDirectory("demo"))
     }
 
@@ -128,11 +128,11 @@ public struct RunDirectory: Sendable {
 
     /// The run before this one that has a report.
     var previous: RunDirectory? {
-        Self.all(self.name).last { $0.number < self.number && Files.exists($0.json) }
+        Self.allRuns(named: self.name).last { $0.number < self.number && Files.exists($0.json) }
     }
 
     /// Reads one of a run's JSON files.
-    public static func read(_ path: String) throws(ClusterError) -> JSONValue {
+    public static func readJSON(at path: String) throws(ClusterError) -> JSONValue {
         try TextFile.readJSON(path, limit: InputLimit("a file of a run", mebibytes: 1_024))
     }
 
@@ -141,7 +141,7 @@ public struct RunDirectory: Sendable {
 
     /// Reads the report, or returns nil if the run has none.
     public func readReport() throws(ClusterError) -> JSONValue? {
-        var json = Files.exists(self.json) ? try Self.read(self.json) : nil
+        var json = Files.exists(self.json) ? try Self.readJSON(at: self.json) : nil
         json?["folder"] = .string(self.folder)
         return json
     }

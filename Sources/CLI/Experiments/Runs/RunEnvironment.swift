@@ -16,16 +16,16 @@ import Topology
     /// Where programs would find credentials that AWS may accept, or nil if there are none.
     let realCredentialSource: String?
 
-    init(_ plan: ExperimentPlan, _ cluster: RunCluster, _ directory: RunDirectory) {
+    init(_ plan: ExperimentPlan, _ cluster: TestClusterHandle, _ directory: RunDirectory) {
         let state = cluster.state
         // A running cluster's topology overrides the experiment's.
         let file = ClusterDirectory(path: state.directory).topologyFile
         let topology = (try? Topology.load(nameOrPath: file, defaultName: "atoll")) ?? plan.topology
-        let access = ClusterClientAccess(topology.security, directory: state.directory, read: fileBytes)
-        let address = access.address(state.gatewayPort)
+        let access = ClusterClientAccess(topology.security, directory: state.directory, read: readFileBytes)
+        let address = access.endpointURL(port: state.gatewayPort)
         let own = ClientEnvironment.current
         let region = plan.topology.region(plan.topology.defaultRegion).name
-        let folder = Files.directory(of: AtollBinary.ownPath)
+        let folder = Files.parentDirectory(of: AtollBinary.ownPath)
         // A cluster that checks signatures supplies its own key, which AWS rejects.
         let hasClusterKey = topology.security.signatures == .checked
         var granted = access.addingCredentials(to: own)
@@ -34,15 +34,15 @@ import Topology
                 .withoutCredentialProviders(in: directory.path)
         }
         let shared = granted.settingEndpoint(address, region: region)
-            .setting([
+            .settingVariables([
                 // The program's `atoll` commands must find this cluster from any folder.
                 "ATOLL_DIR": cluster.isOwn ? directory.cluster : ClusterDirectory.root,
-                Runbook.variable: Files.absolute(directory.tablesInUse),
+                TableStepExecutor.variable: Files.absolutePath(directory.tablesInUse),
                 "PATH": "\(own["PATH"] ?? ""):\(folder)",
             ])
         let port = plan.isRouted ? state.globalPort ?? state.gatewayPort : state.gatewayPort
-        self.program = shared.setting(["AWS_ENDPOINT_URL_DYNAMODB": access.address(port)])
-        self.commands = shared.setting([
+        self.program = shared.settingVariables(["AWS_ENDPOINT_URL_DYNAMODB": access.endpointURL(port: port)])
+        self.commands = shared.settingVariables([
             "AWS_ENDPOINT_URL_KMS": own["AWS_ENDPOINT_URL_KMS"] ?? address
         ])
         self.isKeyMissing = access.isKeyMissing(in: own)

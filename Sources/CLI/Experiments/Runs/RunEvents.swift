@@ -27,14 +27,14 @@ struct StepResult: Sendable {
 
     /// Records the hits of a fault that selects requests; without any, it has tested nothing.
     mutating func record(hits: UInt64?, reasonIfNone reason: String?) {
-        if let hits, hits > 0 { return self.outcome = "hit " + DisplayFormat.count(Int(hits), "request") }
+        if let hits, hits > 0 { return self.outcome = "hit " + DisplayFormat.pluralize(Int(hits), "request") }
         let problem = hits == nil ? "its hits are unknown" : "it hit no request"
         self.problem = problem + (reason.map { " (\($0))" } ?? "")
     }
 
     mutating func record(delivered count: Int) {
         guard count > 0 else { return self.problem = "it delivered no change" }
-        self.outcome = "delivered " + DisplayFormat.count(count, "change")
+        self.outcome = "delivered " + DisplayFormat.pluralize(count, "change")
     }
 }
 
@@ -43,7 +43,7 @@ struct RunEvents: Sendable {
     /// The program's first request, or the probe's first success, on the record's clock.
     var firstRequest: Nanoseconds?
     var steps: [StepResult] = []
-    var programEnd: ManagedProgram.End?
+    var programEnd: ManagedProgram.ExitReason?
     /// The time at which the program exited by itself.
     var programEndedAt: Nanoseconds?
     /// The time at which the run signalled the program to stop.
@@ -61,21 +61,21 @@ struct RunEvents: Sendable {
     var isInterrupted = false
     /// The generated load's requests, with their intended start times.
     var attempts: [ClientAttempt]?
-    var caches = CacheLog()
+    var caches = CacheAccessLog()
     /// The global endpoint's routing changes; nil without one.
     var routes: [RouteChange]?
-    var observation = Observation()
+    var observation = RunObservation()
     /// The number of the probe's failed calls, by cause.
     var probeFailures: [String: Int] = [:]
     /// Why the probe never succeeded, so that no fault was injected.
     var probeProblem: String?
     /// The model of a cluster that the run did not start.
-    var replication: ReplicationModel?
+    var replication: ReplicationLagModel?
 }
 
 extension RouteChange {
     /// Converts a router's events, marking a gap if its buffer was full.
-    static func all(of events: [RouteEvent]) -> [RouteChange] {
+    static func makeChanges(from events: [RouteEvent]) -> [RouteChange] {
         let changes = events.compactMap(RouteChange.init)
         guard events.count >= FailoverRouter.eventsMax else { return changes }
         return [RouteChange(.logTruncated, at: events[0].at.nanoseconds)] + changes

@@ -19,7 +19,7 @@ import Primitives
     }
 
     /// Resets the clock for a new run.
-    func begin() { self.lastTrafficLog = 0 }
+    func resetLogTimer() { self.lastTrafficLog = 0 }
 
     /// The descriptor for a program's output; nil inherits standard output.
     var programOutput: Int32? { self.isJSON ? STDERR_FILENO : nil }
@@ -30,16 +30,16 @@ import Primitives
 
     func logStep(_ step: ExperimentPlan.Step, at time: Nanoseconds) {
         let request = step.barrier.map { "request \($0.request): " } ?? ""
-        self.log(Self.clock(time) + request + self.style.bold("\(step.kindName) \(step.text)"))
+        self.log(Self.formatElapsedTime(time) + request + self.style.bold("\(step.kindName) \(step.text)"))
     }
 
     /// Prints the outcome of a table step.
     func logOutcome(_ text: String, took span: Nanoseconds, at time: Nanoseconds) {
-        self.log(Self.clock(time) + "   \(text) " + self.style.dim("(\(DisplayFormat.duration(span)))"))
+        self.log(Self.formatElapsedTime(time) + "   \(text) " + self.style.dim("(\(DisplayFormat.duration(span)))"))
     }
 
     /// Prints each region's request rate and failures, every few seconds.
-    func logTraffic(at time: Nanoseconds, _ regions: () -> [LiveTraffic.Region]) {
+    func logTraffic(at time: Nanoseconds, _ regions: () -> [LiveTrafficMonitor.RegionCounts]) {
         guard time >= self.lastTrafficLog + Self.trafficLogInterval else { return }
         let seconds = max(1, (time - self.lastTrafficLog) / 1_000_000_000)
         self.lastTrafficLog = time
@@ -49,10 +49,10 @@ import Primitives
             if region.waiting > 0 { text += self.style.red(" \(region.waiting) waiting") }
             return text
         }
-        self.log(Self.clock(time) + texts.joined(separator: "   "))
+        self.log(Self.formatElapsedTime(time) + texts.joined(separator: "   "))
     }
 
-    private static func clock(_ time: Nanoseconds) -> String {
+    private static func formatElapsedTime(_ time: Nanoseconds) -> String {
         let text = "\(time / 1_000_000_000)s"
         return String(repeating: " ", count: max(0, 5 - text.count)) + text + "  "
     }

@@ -11,10 +11,10 @@ import TemporaryClusters
 /// It tracks the run's own faults and commands, so that on a shared cluster it waits for and ends
 /// only those.
 @MainLoop final class StepExecutor {
-    private let cluster: RunCluster
-    private let targets: FaultTargets
+    private let cluster: TestClusterHandle
+    private let targets: FaultTargetResolver
     private let progress: RunProgress
-    private let runbook: Runbook
+    private let runbook: TableStepExecutor
     private let loop: EventLoop
     private(set) var results: [StepResult]
     private var programs: [ManagedProgram] = []
@@ -38,13 +38,13 @@ import TemporaryClusters
 
     init(
         _ plan: ExperimentPlan,
-        _ cluster: RunCluster,
+        _ cluster: TestClusterHandle,
         _ progress: RunProgress,
-        _ runbook: Runbook,
+        _ runbook: TableStepExecutor,
         on loop: EventLoop
     ) {
         self.results = plan.steps.map { StepResult(step: $0) }
-        self.targets = FaultTargets(plan.topology)
+        self.targets = FaultTargetResolver(plan.topology)
         self.cluster = cluster
         self.progress = progress
         self.runbook = runbook
@@ -52,7 +52,7 @@ import TemporaryClusters
     }
 
     /// Replaces the placeholder for the busiest region in a step.
-    func resolvePlaceholder(in index: Int, busiest: String) {
+    func substituteBusiestRegion(inStep index: Int, with busiest: String) {
         var step = self.results[index].step
         guard var request = step.fault, case .regionDown(var outage) = request.spec,
             outage.region == ExperimentPlan.busiest
@@ -60,19 +60,19 @@ import TemporaryClusters
         outage.region = busiest
         request.spec = .regionDown(outage)
         step.action = .fault(request)
-        step.text = ExperimentPlan.substituting(busiest: busiest, in: step.text)
+        step.text = ExperimentPlan.substituteBusiestRegion(busiest, in: step.text)
         self.results[index].step = step
     }
 
     /// Records why a step is not taken.
-    func skip(_ index: Int, because reason: String = "skipped: an earlier step failed") {
+    func skipStep(_ index: Int, because reason: String = "skipped: an earlier step failed") {
         self.results[index].problem = reason
     }
 
     /// Executes one step; a fault is sent ahead, and the supervisor starts it at `due`.
     ///
     /// `start` runs a command of the file.
-    func execute(
+    func executeStep(
         _ index: Int,
         due: Nanoseconds,
         origin: Nanoseconds,
@@ -84,7 +84,7 @@ import TemporaryClusters
         do throws(ClusterError) {
             switch step.action {
             case .fault(nil): preconditionFailure("a planned fault has a request")
-            case .fault(let request?): try await self.inject(request, index, due: due)
+            case .fault(let request?): try await self.injectFault(request, step: index, due: due)
             case .deliver(let request):
                 let count = try await self.cluster.call(SupervisorAPI.deliver, request).count
                 self.results[index].record(delivered: count)
@@ -98,7 +98,7 @@ import TemporaryClusters
             case .template(let file):
                 let run = FISTemplateRun(file, self.cluster, self.progress, on: self.loop)
                 self.templates.append(run)
-                let outcome = try await run.run { self.record($1, of: $0, origin: origin) }
+                let outcome = try await run.run { self.recordFISFault($1, of: $0, origin: origin) }
                 self.results[index].finding = outcome.finding
                 self.results[index].problem = outcome.problem
             case .failOver(let from, let to):
@@ -123,7 +123,7 @@ import TemporaryClusters
         self.results[index].endedAt = self.loop.now
     }
 
-    private func inject(_ request: FaultRequest, _ index: Int, due: Nanoseconds)
+    private func injectFault(_ request: FaultRequest, step index: Int, due: Nanoseconds)
         async throws(ClusterError)
     {
         let step = self.results[index].step
@@ -150,19 +150,19 @@ import TemporaryClusters
     var lostRegions: [String] { self.losses.map(\.region) }
 
     /// Brings the lost regions back, for the other users of a cluster that outlives the run.
-    func restoreLostRegions() async { await self.heal(self.losses.map(\.id)) }
+    func restoreLostRegions() async { await self.healFaults(self.losses.map(\.id)) }
 
     private func isRegionLoss(_ fault: FaultStatus) -> Bool { self.losses.contains { $0.id == fault.id } }
 
     /// Returns when every process has confirmed a step's fault, or its injection has ended.
     ///
     /// The injection itself also waits for the fault's probes, which can take seconds.
-    func awaitEffect(of index: Int, sentAt start: Nanoseconds) async {
+    func awaitFaultActive(of index: Int, sentAt start: Nanoseconds) async {
         guard let request = self.results[index].step.fault else { return }
         // Only the supervisor knows which node a title names as the leader.
         let title = request.spec.leader == nil ? try? Fault(request.spec, self.targets).title : nil
         while self.results[index].endedAt == nil {
-            await self.loop.sleep(milliseconds: StepBarriers.pollMilliseconds)
+            await self.loop.sleep(milliseconds: GatewayRequestBarriers.pollMilliseconds)
             let list = try? await self.cluster.call(
                 SupervisorAPI.faults,
                 timeoutMilliseconds: 5_000
@@ -192,7 +192,7 @@ import TemporaryClusters
     }
 
     /// Records the fault of a template's action as a step.
-    private func record(_ fault: ActionFault, of action: String, origin: Nanoseconds) {
+    private func recordFISFault(_ fault: ActionFault, of action: String, origin: Nanoseconds) {
         let (id, now) = (fault.id, self.loop.now)
         let text = "\(fault.title) (\(action))"
         let step = ExperimentPlan.Step(at: now - origin, text: text, action: .fault(nil))
@@ -203,7 +203,7 @@ import TemporaryClusters
     }
 
     /// Stops the experiments of templates; their steps end when these have healed all.
-    func stopTemplates() { for template in self.templates { template.stop() } }
+    func stopFISExperiments() { for template in self.templates { template.stop() } }
 
     /// Whether any of this run's faults is still active.
     ///
@@ -225,17 +225,17 @@ import TemporaryClusters
 
     /// Heals this run's remaining faults, or all faults on the run's own cluster.
     ///
-    /// `isInUse` means that the program is still running and may need faults that it injected.
-    func heal(isInUse: Bool) async {
+    /// A program that is still running may need the faults that it injected.
+    func healRemainingFaults(isProgramRunning isInUse: Bool) async {
         guard self.clusterFailure == nil, await self.hasActiveFaults(including: { _ in !isInUse }) else { return }
-        guard self.cluster.isOwn else { return await self.heal(self.faults) }
-        guard !self.losses.isEmpty else { return await self.heal([nil]) }
+        guard self.cluster.isOwn else { return await self.healFaults(self.faults) }
+        guard !self.losses.isEmpty else { return await self.healFaults([nil]) }
         let list = try? await self.cluster.call(SupervisorAPI.faults, timeoutMilliseconds: 5_000)
-        await self.heal(list?.faults.filter { !self.isRegionLoss($0) }.map(\.id) ?? self.faults)
+        await self.healFaults(list?.faults.filter { !self.isRegionLoss($0) }.map(\.id) ?? self.faults)
     }
 
     /// The ID nil stands for every fault.
-    private func heal(_ ids: [String?]) async {
+    private func healFaults(_ ids: [String?]) async {
         for id in ids {
             // Healing a fault that has already ended fails.
             _ = try? await self.cluster

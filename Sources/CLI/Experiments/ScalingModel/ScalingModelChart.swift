@@ -10,7 +10,7 @@ struct ScalingModelChart {
     private static let margin = 9
     private static let labelEvery = 12
 
-    static func legend(_ style: TextStyle) -> String {
+    static func renderLegend(_ style: TextStyle) -> String {
         "█ served   \(style.red("x")) throttled   \(style.yellow("─")) provisioned   "
             + "(units per second)"
     }
@@ -30,7 +30,7 @@ struct ScalingModelChart {
         }
         var text = ""
         for row in (1...Self.rows).reversed() {
-            let label = row % 5 == 0 ? DisplayFormat.grouped(top * row / Self.rows) : ""
+            let label = row % 5 == 0 ? DisplayFormat.groupThousands(top * row / Self.rows) : ""
             let cells = columns.map { column in
                 let isThrottled = column.served < column.demand
                 let served = min(height(column.served), height(column.demand) - (isThrottled ? 1 : 0))
@@ -38,21 +38,21 @@ struct ScalingModelChart {
                 if row <= height(column.demand) { return self.style.red("x") }
                 return row == height(column.provisioned) ? self.style.yellow("─") : " "
             }
-            var line = Self.padded(label) + self.style.dim(" │") + cells.joined()
+            var line = Self.padAxisLabel(label) + self.style.dim(" │") + cells.joined()
             while line.last == " " { line.removeLast() }
             text += line + "\n"
         }
         let labels = stride(from: 0, to: width, by: Self.labelEvery).map {
-            ScalingModelText.clock(bounds[$0]).dropLast(3)
+            ScalingReportFormat.formatClockTime(bounds[$0]).dropLast(3)
         }
         let gaps = labels.dropLast().map {
             $0 + String(repeating: " ", count: Self.labelEvery - $0.count)
         }
         let axis = gaps.joined() + String(labels.last ?? "")
-        return text + Self.padded("") + "  " + self.style.dim(axis) + "\n"
+        return text + Self.padAxisLabel("") + "  " + self.style.dim(axis) + "\n"
     }
 
-    private static func padded(_ label: String) -> String {
+    private static func padAxisLabel(_ label: String) -> String {
         String(repeating: " ", count: max(Self.margin - label.count, 0)) + label
     }
 }

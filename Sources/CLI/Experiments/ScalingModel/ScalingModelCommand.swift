@@ -6,27 +6,27 @@ import UserText
 enum ScalingModelCommand {
     /// Returns nil if the command does not name an auto scaling experiment.
     static func run(_ command: ParsedCommand, _ console: Console) throws(UsageError) -> Int32? {
-        guard let name = command.positional(0),
-            let path = try? ExperimentFiles.standard.path(of: name)
+        guard let name = command.positional(at: 0),
+            let path = try? ExperimentFiles.standard.resolvePath(of: name)
         else { return nil }
         var plan: ScalingModelPlan
         let outcome: ScalingModelResult
         do throws(TopologyError) {
-            let bytes = try ExperimentFiles.bytes(of: path)
-            guard let read = try ScalingModelPlanReader.plan(bytes, path: path) else { return nil }
+            let bytes = try ExperimentFiles.readFile(at: path)
+            guard let read = try ScalingModelPlanReader.parsePlan(bytes, path: path) else { return nil }
             plan = read
-            outcome = try ScalingModel.outcome(of: plan, path: path)
+            outcome = try AutoScalingSimulator.simulate(plan, path: path)
         } catch {
             throw UsageError(experiment: error)
         }
         try self.applyOptions(command, to: &plan)
         let report = ScalingModelReport(plan, outcome)
         let json = report.json
-        if command.has("--json") {
+        if command.hasOption("--json") {
             console.print(json)
         } else {
-            console.print(report.text(console.style))
-            console.printVerbatim(ReportFiles.annotations(json))
+            console.print(report.render(console.style))
+            console.printVerbatim(ReportFiles.gitHubAnnotations(json))
         }
         return ReportFiles.exitCode(json)
     }
@@ -38,19 +38,19 @@ enum ScalingModelCommand {
             [
                 "--cluster", "--wait", "--repeat", "--seeds", "--both", "--minute", "--region",
                 "--immediate", "--replication",
-            ] + ProbePlan.options
+            ] + ProbeSettings.options
         if let other = command.program.isEmpty
-            ? others.first(where: { command.has($0) }) : "a program"
+            ? others.first(where: { command.hasOption($0) }) : "a program"
         {
             throw UsageError(
                 "\(plan.name) is a deterministic model in virtual time and does not "
                     + "accept \(other)",
-                hint: "Run it alone: atoll run \(Escape.shell(command.positional(0) ?? ""))"
+                hint: "Run it alone: atoll run \(Escape.shell(command.positional(at: 0) ?? ""))"
             )
         }
-        let texts = command.values("--expect")
+        let texts = command.optionValues("--expect")
         do throws(LineError) {
-            if !texts.isEmpty { plan.expectations = try texts.map(ScalingModelPlanReader.expectation) }
+            if !texts.isEmpty { plan.expectations = try texts.map(ScalingModelPlanReader.parseExpectation) }
         } catch {
             throw UsageError(error.message, hint: "For example: --expect 'refused < 1%'")
         }

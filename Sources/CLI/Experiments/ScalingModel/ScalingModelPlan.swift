@@ -62,9 +62,9 @@ enum ScalingModelMetric: String, CaseIterable, Sendable {
 
     var isTime: Bool { self == .throttled || self == .reaction || self == .shortage }
 
-    func text(_ value: UInt64) -> String {
-        if self.isTime { return ScalingModelText.span(Int(value)) }
-        return self == .rejected ? ScalingModelText.share(value) : DisplayFormat.grouped(Int(value))
+    func formatValue(_ value: UInt64) -> String {
+        if self.isTime { return ScalingReportFormat.formatDuration(Int(value)) }
+        return self == .rejected ? ScalingReportFormat.formatPercent(value) : DisplayFormat.groupThousands(Int(value))
     }
 }
 
@@ -72,27 +72,27 @@ enum ScalingModelMetric: String, CaseIterable, Sendable {
 struct ScalingModelExpectation: Sendable {
     var text: String
     var metric: ScalingModelMetric
-    var relation: Expectation.Relation
+    var relation: Expectation.Comparison
     var limit: UInt64
 }
 
 /// Formats the times and numbers of an auto scaling experiment.
-enum ScalingModelText {
+enum ScalingReportFormat {
     /// `09:03:30`; the hours go on past midnight.
-    static func clock(_ second: Int) -> String {
+    static func formatClockTime(_ second: Int) -> String {
         [second / 3_600, second / 60 % 60, second % 60].map { $0 < 10 ? "0\($0)" : "\($0)" }
             .joined(separator: ":")
     }
 
     /// `1h 5m`, `3m 30s`.
-    static func span(_ seconds: Int) -> String {
+    static func formatDuration(_ seconds: Int) -> String {
         let parts = [(seconds / 3_600, "h"), (seconds / 60 % 60, "m"), (seconds % 60, "s")]
         return seconds == 0
             ? "0s" : parts.filter { $0.0 > 0 }.map { "\($0.0)\($0.1)" }.joined(separator: " ")
     }
 
     /// Formats a share as `1.25%`, rounding up so that a nonzero value never shows as zero.
-    static func share(_ partsPerMillion: UInt64) -> String {
+    static func formatPercent(_ partsPerMillion: UInt64) -> String {
         let hundredths = (partsPerMillion + 99) / 100
         return "\(hundredths / 100).\(hundredths / 10 % 10)\(hundredths % 10)%"
     }

@@ -8,7 +8,7 @@ struct ScalingModelReport {
     private let plan: ScalingModelPlan
     private let outcome: ScalingModelResult
     private let metrics: [ScalingModelMetric: UInt64]
-    private let shortages: [ScalingModelResult.Shortage]
+    private let shortages: [ScalingModelResult.CapacityShortage]
 
     /// The maximum number of activities and of shortages in the text; JSON has all.
     private static let linesMax = 24
@@ -20,39 +20,39 @@ struct ScalingModelReport {
         self.shortages = outcome.shortages
     }
 
-    private func passes(_ expectation: ScalingModelExpectation) -> Bool {
-        expectation.relation.holds(self.metrics[expectation.metric] ?? 0, limit: expectation.limit)
+    private func meetsExpectation(_ expectation: ScalingModelExpectation) -> Bool {
+        expectation.relation.isSatisfied(self.metrics[expectation.metric] ?? 0, limit: expectation.limit)
     }
 
-    private func measured(_ metric: ScalingModelMetric) -> String { metric.text(self.metrics[metric] ?? 0) }
+    private func formatMeasuredValue(of metric: ScalingModelMetric) -> String { metric.formatValue(self.metrics[metric] ?? 0) }
 
     var json: JSONValue {
-        let failures = self.plan.expectations.filter { !self.passes($0) }.map {
-            FailureText.sentence(
-                $0.text,
-                $0.relation,
-                measured: self.measured($0.metric),
-                limit: $0.metric.text($0.limit)
+        let failures = self.plan.expectations.filter { !self.meetsExpectation($0) }.map {
+            ExpectationFailureText.describeFailure(
+                of: $0.text,
+                relation: $0.relation,
+                measured: self.formatMeasuredValue(of: $0.metric),
+                limit: $0.metric.formatValue($0.limit)
             )
         }
         let count = self.plan.expectations.count
         let reason =
             count == 0
             ? "no expectations were set"
-            : failures.isEmpty ? "all expectations met" : FailureText.summary(failures, of: count)
+            : failures.isEmpty ? "all expectations met" : ExpectationFailureText.summarizeFailures(failures, of: count)
         let expectations = self.plan.expectations.map { expectation -> JSONValue in
             [
                 "text": .string(expectation.text),
-                "result": self.passes(expectation) ? "held" : "broken",
-                "measured": .string(self.measured(expectation.metric)),
+                "result": self.meetsExpectation(expectation) ? "held" : "broken",
+                "measured": .string(self.formatMeasuredValue(of: expectation.metric)),
             ]
         }
         return [
             "name": .string(self.plan.name), "title": .string(self.plan.title), "host": "model",
             "verdict": failures.isEmpty ? "held" : "broken", "reason": .string(reason),
             "expectations": .array(expectations), "totals": self.totals,
-            "shortages": .array(self.shortages.map(Self.json)),
-            "activities": .array(self.outcome.activities.map(Self.json)), "minutes": self.minutes,
+            "shortages": .array(self.shortages.map(Self.encodeShortage)),
+            "activities": .array(self.outcome.activities.map(Self.encodeActivity)), "minutes": self.minutes,
         ]
     }
 
@@ -60,8 +60,8 @@ struct ScalingModelReport {
         let metric = { (metric: ScalingModelMetric) in JSONValue.integer(self.metrics[metric] ?? 0) }
         return [
             "seconds": .integer(self.plan.seconds),
-            "askedUnits": .integer(self.outcome.sum(\.demand)),
-            "refusedUnits": .integer(self.outcome.sum { $0.demand - $0.served }),
+            "askedUnits": .integer(self.outcome.totalUnits(\.demand)),
+            "refusedUnits": .integer(self.outcome.totalUnits { $0.demand - $0.served }),
             "throttledSeconds": metric(.throttled), "reactionSeconds": metric(.reaction),
             "shortageSeconds": metric(.shortage), "unitHours": metric(.unitHours),
             "failedActivities": metric(.failed),
@@ -83,7 +83,7 @@ struct ScalingModelReport {
         )
     }
 
-    private static func json(_ shortage: ScalingModelResult.Shortage) -> JSONValue {
+    private static func encodeShortage(_ shortage: ScalingModelResult.CapacityShortage) -> JSONValue {
         [
             "from": .integer(shortage.seconds.lowerBound),
             "until": .integer(shortage.seconds.upperBound),
@@ -93,10 +93,10 @@ struct ScalingModelReport {
         ]
     }
 
-    private static func json(_ activity: ScalingActivity) -> JSONValue {
+    private static func encodeActivity(_ activity: ScalingActivity) -> JSONValue {
         [
-            "at": .integer(ScalingModelResult.second(activity.startedAt)),
-            "until": activity.endedAt.map { .integer(ScalingModelResult.second($0)) } ?? .null,
+            "at": .integer(ScalingModelResult.secondsSinceStart(activity.startedAt)),
+            "until": activity.endedAt.map { .integer(ScalingModelResult.secondsSinceStart($0)) } ?? .null,
             "from": activity.change.map { .integer($0.from) } ?? .null,
             "to": activity.change.map { .integer($0.to) } ?? .null,
             "status": .string(activity.status.rawValue), "cause": .string(activity.cause),
@@ -106,15 +106,15 @@ struct ScalingModelReport {
 
     // MARK: Text
 
-    func text(_ style: TextStyle) -> String {
+    func render(_ style: TextStyle) -> String {
         var text = style.bold(self.plan.title) + "\n"
         text += style.dim(
-            "\(ScalingModelText.span(self.plan.seconds)) of virtual time. Real code: token "
+            "\(ScalingReportFormat.formatDuration(self.plan.seconds)) of virtual time. Real code: token "
                 + "bucket, alarms, auto scaling, limits on decreases.\nModeled: steady load "
-                + "without retries; an update takes \(ScalingModelText.span(self.plan.updateSeconds)), "
-                + "alarms lag \(ScalingModelText.span(self.plan.alarmLag))."
+                + "without retries; an update takes \(ScalingReportFormat.formatDuration(self.plan.updateSeconds)), "
+                + "alarms lag \(ScalingReportFormat.formatDuration(self.plan.alarmLag))."
         )
-        text += "\n\n  \(ScalingModelChart.legend(style))\n"
+        text += "\n\n  \(ScalingModelChart.renderLegend(style))\n"
         text += ScalingModelChart(outcome: self.outcome, seconds: 0..<self.plan.seconds, style: style).text
         if let worst = self.shortages.max(by: { $0.throttledUnits < $1.throttledUnits }), worst.throttledUnits > 0 {
             let minutes = (worst.seconds.count / 60 + 12) / 6 * 6
@@ -124,12 +124,12 @@ struct ScalingModelReport {
                 "\n  Worst period:\n"
                 + ScalingModelChart(outcome: self.outcome, seconds: seconds, style: style).text
         }
-        return text + self.shortageTable(style) + self.activityTable(style) + "\n" + self.bill
+        return text + self.renderShortages(style) + self.renderScalingActivities(style) + "\n" + self.bill
             + "\n"
             + ReportView(json: self.json, style: style).text
     }
 
-    private func shortageTable(_ style: TextStyle) -> String {
+    private func renderShortages(_ style: TextStyle) -> String {
         guard !self.shortages.isEmpty else { return "" }
         var table = ReportTable(
             indent: 2,
@@ -141,30 +141,30 @@ struct ScalingModelReport {
         for shortage in self.shortages.prefix(Self.linesMax) {
             let start = shortage.seconds.lowerBound
             let after = { (time: Int?) in
-                TableCell.number(time.map { ScalingModelText.span($0 - start) } ?? "never")
+                TableCell.number(time.map { ScalingReportFormat.formatDuration($0 - start) } ?? "never")
             }
             let end = shortage.seconds.upperBound
             table.addRow([
-                .plain(ScalingModelText.clock(start)), after(shortage.throttledFrom), after(shortage.raisedAt),
+                .plain(ScalingReportFormat.formatClockTime(start)), after(shortage.throttledFrom), after(shortage.raisedAt),
                 after(end < self.plan.seconds ? end : nil),
-                .number(DisplayFormat.grouped(shortage.throttledUnits)),
+                .number(DisplayFormat.groupThousands(shortage.throttledUnits)),
             ])
         }
         return "\n" + table.rendered(style) + Self.omittedRowsNote(self.shortages.count)
     }
 
-    private func activityTable(_ style: TextStyle) -> String {
+    private func renderScalingActivities(_ style: TextStyle) -> String {
         let activities = self.outcome.activities
         guard !activities.isEmpty else { return "" }
         var table = ReportTable(indent: 2, headings: ["scaling at", "from", "to", ""])
         for activity in activities.prefix(Self.linesMax) {
-            let units = { (units: Int?) in TableCell.number(units.map(DisplayFormat.grouped) ?? "") }
+            let units = { (units: Int?) in TableCell.number(units.map(DisplayFormat.groupThousands) ?? "") }
             let isLimit = activity.message?.contains("decreases are limited") == true
             let failure =
                 isLimit
                 ? "rejected: four decreases a day, then one an hour" : activity.message ?? ""
             table.addRow([
-                .plain(ScalingModelText.clock(ScalingModelResult.second(activity.startedAt))),
+                .plain(ScalingReportFormat.formatClockTime(ScalingModelResult.secondsSinceStart(activity.startedAt))),
                 units(activity.change?.from),
                 units(activity.change?.to),
                 activity.status == .failed ? .warning(failure) : .dim(activity.reason),
@@ -179,11 +179,11 @@ struct ScalingModelReport {
 
     private var bill: String {
         let peak = self.outcome.seconds.map(\.demand).max() ?? 0
-        let hours = { (units: Int) in DisplayFormat.grouped(units / 3_600) }
-        return "  throttled  \(DisplayFormat.grouped(self.outcome.sum { $0.demand - $0.served })) "
-            + "units (\(self.measured(.rejected)) of the load) for "
-            + "\(self.measured(.throttled))\n  billed     \(self.measured(.unitHours)) "
-            + "unit-hours; \(hours(self.outcome.sum(\.served))) used; provisioning for the "
+        let hours = { (units: Int) in DisplayFormat.groupThousands(units / 3_600) }
+        return "  throttled  \(DisplayFormat.groupThousands(self.outcome.totalUnits { $0.demand - $0.served })) "
+            + "units (\(self.formatMeasuredValue(of: .rejected)) of the load) for "
+            + "\(self.formatMeasuredValue(of: .throttled))\n  billed     \(self.formatMeasuredValue(of: .unitHours)) "
+            + "unit-hours; \(hours(self.outcome.totalUnits(\.served))) used; provisioning for the "
             + "peak would take \(hours(peak * self.plan.seconds))\n"
     }
 }

@@ -11,7 +11,7 @@ struct ScalingModelResult {
     }
 
     /// A time in which the load was above the capacity.
-    struct Shortage {
+    struct CapacityShortage {
         var seconds: Range<Int>
         /// The second at which burst capacity ran out.
         var throttledFrom: Int?
@@ -26,15 +26,15 @@ struct ScalingModelResult {
     /// The scaling activities, in order of completion.
     var activities: [ScalingActivity] = []
 
-    var shortages: [Shortage] {
-        var all: [Shortage] = []
+    var shortages: [CapacityShortage] {
+        var all: [CapacityShortage] = []
         for (time, second) in self.seconds.enumerated() {
             let isGoingOn = all.last?.seconds.upperBound == time
             if isGoingOn, second.provisioned > self.seconds[time - 1].provisioned {
                 all[all.count - 1].raisedAt = all[all.count - 1].raisedAt ?? time
             }
             guard second.demand > second.provisioned else { continue }
-            var shortage = isGoingOn ? all.removeLast() : Shortage(seconds: time..<time)
+            var shortage = isGoingOn ? all.removeLast() : CapacityShortage(seconds: time..<time)
             shortage.seconds = shortage.seconds.lowerBound..<time + 1
             shortage.throttledUnits += second.demand - second.served
             if shortage.throttledUnits > 0 { shortage.throttledFrom = shortage.throttledFrom ?? time }
@@ -43,25 +43,25 @@ struct ScalingModelResult {
         return all
     }
 
-    func sum(_ units: (CapacitySample) -> Int) -> Int { self.seconds.reduce(0) { $0 + units($1) } }
+    func totalUnits(_ units: (CapacitySample) -> Int) -> Int { self.seconds.reduce(0) { $0 + units($1) } }
 
     var metrics: [ScalingModelMetric: UInt64] {
-        let (requested, shortages) = (self.sum(\.demand), self.shortages)
-        let rejected = requested - self.sum(\.served)
+        let (requested, shortages) = (self.totalUnits(\.demand), self.shortages)
+        let rejected = requested - self.totalUnits(\.served)
         let metrics: [ScalingModelMetric: Int] = [
             // Round up, so that any throttling is nonzero.
             .rejected: requested == 0 ? 0 : (rejected * 1_000_000 + requested - 1) / requested,
             .throttled: self.seconds.count { $0.served < $0.demand },
             .reaction: shortages.map(\.reaction).max() ?? 0,
             .shortage: shortages.map(\.seconds.count).max() ?? 0,
-            .unitHours: self.sum(\.provisioned) / 3_600,
+            .unitHours: self.totalUnits(\.provisioned) / 3_600,
             .failed: self.activities.count { $0.status == .failed },
         ]
         return metrics.mapValues { UInt64($0) }
     }
 
     /// Converts a wall time to seconds since the experiment's start.
-    static func second(_ time: WallTime) -> Int {
-        Int(time.nanoseconds / 1_000_000_000 - ScalingModel.start)
+    static func secondsSinceStart(_ time: WallTime) -> Int {
+        Int(time.nanoseconds / 1_000_000_000 - AutoScalingSimulator.start)
     }
 }

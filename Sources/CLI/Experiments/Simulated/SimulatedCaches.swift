@@ -38,8 +38,8 @@ struct SimulatedCaches {
     }
 
     /// Builds the cache log from the simulation's client-side history, which includes hits.
-    func log(of report: Simulation.SimulationReport, _ record: RunLog, _ names: HistoryNames) -> CacheLog {
-        var log = CacheLog()
+    func makeCacheLog(from report: Simulation.SimulationReport, history record: ExperimentRunLog, names: HistoryStringTable) -> CacheAccessLog {
+        var log = CacheAccessLog()
         guard let regions = self.plan?.clusters.map({ RegionRank($0.region) }) else { return log }
         log.failovers = self.failovers.map {
             (report.clientsBegan.nanoseconds + $0.at, RegionRank($0.to))
@@ -48,12 +48,12 @@ struct SimulatedCaches {
         where operation.outcome == .ok && regions.contains(operation.region) {
             let isHit = report.cacheHits.contains(operation.id)
             log.accesses.append(
-                CacheLog.Access(
+                CacheAccessLog.Access(
                     operation.kind.isWrite ? .write : isHit ? .hit : .miss,
-                    Span(operation.invokedAt, operation.returnedAt),
+                    HistoryInterval(operation.invokedAt, operation.returnedAt),
                     in: operation.region,
                     item: "\(operation.key.number)",
-                    write: (operation.write ?? operation.seen.name).map { names.display($0) }
+                    write: (operation.write ?? operation.seen.name).map { names.displayName($0) }
                 )
             )
         }

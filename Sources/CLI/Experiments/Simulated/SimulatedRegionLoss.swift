@@ -14,13 +14,13 @@ struct SimulatedRegionLoss {
     let cut: HistoryTime
 
     /// Returns the time that the dropped requests take up.
-    static func margin(of plan: ExperimentPlan) -> Nanoseconds {
+    static func replicationMargin(for plan: ExperimentPlan) -> Nanoseconds {
         .seconds(2) + plan.topology.replication.longest
     }
 
-    func events(of history: History) -> [HistoryEvent] {
+    func truncatedEvents(of history: History) -> [HistoryEvent] {
         var droppedRequests: Set<UInt64> = []
-        var droppedWrites: Set<WriteName> = []
+        var droppedWrites: Set<InternedWriteID> = []
         return history.events.filter { event in
             switch event {
             case .invoke(let invocation):
@@ -47,7 +47,7 @@ struct SimulatedRegionLoss {
 extension ExperimentPlan {
     /// How long simulated clients continue after the last step if a region is lost permanently.
     var simulatedRecoveryWait: Nanoseconds {
-        let wait = PlanLimits.recoveryWait
+        let wait = ExperimentLimits.recoveryWait
         return min(max((self.recoveryLimit ?? 0) + .seconds(2), wait.lowerBound), wait.upperBound)
     }
 }

@@ -56,7 +56,7 @@ struct SimulatedRestores {
     }
 
     /// Records the outcome of each restore.
-    func record(_ reports: [RestoreReport], into events: inout RunEvents) {
+    func recordOutcomes(_ reports: [RestoreReport], into events: inout RunEvents) {
         for (number, index) in self.stepIndexes.enumerated() {
             guard number < reports.count, let ended = reports[number].ended else {
                 events.steps[index].problem = "the backups did not cover the restore time"
@@ -64,8 +64,8 @@ struct SimulatedRestores {
             }
             events.steps[index].endedAt = ended.nanoseconds
             events.steps[index].outcome =
-                DisplayFormat.count(reports[number].items, "item") + "; reading them took no virtual time"
-            events.findings.record(.restore, ended.since(reports[number].began))
+                DisplayFormat.pluralize(reports[number].items, "item") + "; reading them took no virtual time"
+            events.findings.recordMetric(.restore, value: ended.since(reports[number].began))
         }
     }
 }

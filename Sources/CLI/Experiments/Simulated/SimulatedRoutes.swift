@@ -21,7 +21,7 @@ extension GlobalEndpointPlan {
         for step in plan.steps {
             if case .route(let name, let isOn) = step.action {
                 do throws(RoutingControls.Rejection) {
-                    try controls.set([(name, isOn)], among: names, overridesRule: false)
+                    try controls.setStates([(name, isOn)], among: names, overridesRule: false)
                 } catch {
                     throw FaultError(
                         "\(step.text): at least one region must stay on",
@@ -29,21 +29,21 @@ extension GlobalEndpointPlan {
                     )
                 }
                 let region = names.firstIndex(of: name) ?? 0
-                self.changes.append(Change(at: step.at, isOn ? .on : .off, region: region))
+                self.changes.append(RoutingChange(at: step.at, isOn ? .on : .off, region: region))
             } else if case .fault(let request?) = step.action,
                 case .emptyDNS(let options) = request.spec
             {
-                let region = try FaultTargets(plan.topology).region(options.region)
-                self.changes.append(Change(at: step.at, .emptied, region: region))
-                self.changes.append(Change(at: step.at + step.duration, .restored, region: region))
+                let region = try FaultTargetResolver(plan.topology).resolveRegion(options.region)
+                self.changes.append(RoutingChange(at: step.at, .emptied, region: region))
+                self.changes.append(RoutingChange(at: step.at + step.duration, .restored, region: region))
             }
         }
     }
 }
 
-extension RouteReport {
+extension GlobalEndpointReport {
     /// Returns the attempts by their clients' home regions, as a real load records them.
-    func attempts(_ recorded: [ClientAttempt]) -> [ClientAttempt] {
+    func attributeToHomeRegions(_ recorded: [ClientAttempt]) -> [ClientAttempt] {
         let byStart = Dictionary(recorded.map { ($0.start, $0) }) { first, _ in first }
         return self.requests.compactMap { request in
             let (start, origin) = (request.at.nanoseconds, RegionRank(request.origin))

@@ -30,14 +30,14 @@ struct SimulatedRun {
 
         init(_ plan: ExperimentPlan, _ load: LoadPlan) throws(FaultError) {
             self.plan = plan
-            let lossAftermath = plan.simulatedRecoveryWait + SimulatedRegionLoss.margin(of: plan)
+            let lossAftermath = plan.simulatedRecoveryWait + SimulatedRegionLoss.replicationMargin(for: plan)
             self.duration =
                 plan.end + (plan.lostRegions.isEmpty ? SimulatedRun.trafficAfterHeal : lossAftermath)
             var steps = plan.steps
             for index in steps.indices where steps[index].lostRegion != nil {
                 steps[index].duration = self.duration - steps[index].at
             }
-            self.faults = try SimulatedFaults(plan, load).planned(steps)
+            self.faults = try SimulatedFaultTranslator(plan, load).translateSteps(steps)
             self.caches = try SimulatedCaches(plan, load)
             self.routes = try GlobalEndpointPlan(plan, load)
         }
@@ -100,8 +100,8 @@ struct SimulatedRun {
         let requests = duration / .seconds(1) * rate
         guard requests <= self.requestsMax else {
             throw ClusterError(
-                "\(length) at \(rate)/s is \(DisplayFormat.grouped(requests)) requests, but a simulation "
-                    + "can hold at most \(DisplayFormat.grouped(self.requestsMax))",
+                "\(length) at \(rate)/s is \(DisplayFormat.groupThousands(requests)) requests, but a simulation "
+                    + "can hold at most \(DisplayFormat.groupThousands(self.requestsMax))",
                 hint: "Lower the load, shorten the steps, or speed up long timeouts: --time x1000"
             )
         }
@@ -116,7 +116,7 @@ struct SimulatedRun {
         if self.countsRequests { workload.latencyMax = 0 }
         workload.rate = UInt64(self.load.total)
         workload.hotPercent = 0
-        workload.hasHomes = self.load.items != .shared
+        workload.keysHaveHomeRegions = self.load.items != .shared
         // With home regions, the keys are divided among the regions.
         workload.keys = self.load.keys ?? self.load.total
         workload.writers = self.load.writers?.compactMap { name in
@@ -125,7 +125,7 @@ struct SimulatedRun {
         workload.timeout = ClientAttempt.timeout
         // The load is an open loop, so no request may wait for a free client.
         workload.clientsPerRegion = Int(workload.rate) * 2 + 10
-        workload.mix = WorkloadPlan.Mix(
+        workload.mix = WorkloadPlan.OperationMix(
             put: UInt64(100 - self.load.reads),
             eventualGet: UInt64(self.load.reads)
         )
@@ -137,14 +137,14 @@ struct SimulatedRun {
                 shardAge: .seconds(3_600),
                 keptFor: nil
             )
-            stream.callers = self.load.triggers.compactMap { regions.firstIndex(of: $0) }
+            stream.triggerRegions = self.load.triggers.compactMap { regions.firstIndex(of: $0) }
             workload.table.stream = stream
         }
         return workload
     }
 
     /// Gives each step that begins at a request the time at which this seed sends that request.
-    private func schedule(seed: UInt64) -> StepSchedule {
+    private func makeStepSchedule(seed: UInt64) -> StepSchedule {
         guard self.countsRequests else { return self.schedule }
         let traffic = Scenario(seed: seed, plan: self.cluster, workload: self.workload, duration: 0)
         var plan = self.plan
@@ -152,7 +152,7 @@ struct SimulatedRun {
         for (index, step) in plan.steps.enumerated() {
             guard let request = step.request else { continue }
             // A fault precedes a request of the same instant, except for the first request.
-            let time = times[request] ?? traffic.time(ofRequest: request)
+            let time = times[request] ?? traffic.sendTime(ofRequest: request)
             times[request] = time
             plan.steps[index].at += time
         }
@@ -162,8 +162,8 @@ struct SimulatedRun {
         return schedule
     }
 
-    func scenario(seed: UInt64) -> Scenario {
-        let schedule = self.schedule(seed: seed)
+    func makeScenario(seed: UInt64) -> Scenario {
+        let schedule = self.makeStepSchedule(seed: seed)
         var scenario = Scenario(
             seed: seed,
             plan: self.cluster,
@@ -179,25 +179,25 @@ struct SimulatedRun {
             )
         }
         scenario.caches = schedule.caches.plan
-        scenario.routes = schedule.routes
+        scenario.globalEndpoint = schedule.routes
         scenario.backups = self.restores.backups
         for step in self.plan.steps {
             guard let work = step.table, let rule = work.watched else { continue }
             let table = work.table == self.load.table ? nil : work.table
-            scenario.watch = PlannedTimeoutProbe(at: step.at, rule, table: table, in: work.region)
+            scenario.timeoutProbe = PlannedTimeoutProbe(at: step.at, rule, table: table, in: work.region)
         }
         return scenario
     }
 
     // MARK: Results
 
-    private static func results(of schedule: StepSchedule, _ report: Simulation.SimulationReport) -> [StepResult] {
+    private static func stepResults(of schedule: StepSchedule, report: Simulation.SimulationReport) -> [StepResult] {
         var first = 0
         return zip(schedule.plan.steps, schedule.faults).map { step, faults in
             let indexes = first..<first + faults.count
             first = indexes.upperBound
             let begin = report.clientsBegan.nanoseconds + step.at
-            let end = begin + SimulatedFaults.duration(of: step)
+            let end = begin + SimulatedFaultTranslator.duration(of: step)
             var result = StepResult(step: step, begunAt: begin, endedAt: end)
             if step.lostRegion != nil { result.endedAt = nil }
             let effects = indexes.reduce(0) { $0 + (report.faultEffects[$1] ?? 0) }
@@ -211,17 +211,17 @@ struct SimulatedRun {
     }
 
     /// Returns a run's events and metrics; nil if the simulated cluster failed an internal check.
-    func result(of report: Simulation.SimulationReport) -> (events: RunEvents, measures: RunMeasurements)? {
+    func measureResults(of report: Simulation.SimulationReport) -> (events: RunEvents, measures: RunMeasurements)? {
         guard report.failures.isEmpty, let history = report.history else { return nil }
         let began = report.clientsBegan.nanoseconds
-        let schedule = self.schedule(seed: report.seed)
+        let schedule = self.makeStepSchedule(seed: report.seed)
         let cut = began + schedule.duration
         let loss =
             self.plan.lostRegions.isEmpty
-            ? nil : SimulatedRegionLoss(trafficEnd: cut - SimulatedRegionLoss.margin(of: self.plan), cut: cut)
-        var log = RunLog(host: .simulation)
-        for event in loss?.events(of: history) ?? history.events {
-            guard (try? log.add(event, history.names)) != nil else { return nil }
+            ? nil : SimulatedRegionLoss(trafficEnd: cut - SimulatedRegionLoss.replicationMargin(for: self.plan), cut: cut)
+        var log = ExperimentRunLog(host: .simulation)
+        for event in loss?.truncatedEvents(of: history) ?? history.events {
+            guard (try? log.addEvent(event, names: history.names)) != nil else { return nil }
         }
         var events = RunEvents()
         events.firstRequest = began
@@ -229,9 +229,9 @@ struct SimulatedRun {
             events.observation.lostRegions = self.plan.lostRegions
             (events.observation.ending, events.observation.until) = (.complete, loss.trafficEnd)
         }
-        events.steps = Self.results(of: schedule, report)
-        self.restores.record(report.restores, into: &events)
-        if let (outcome, end) = report.watched,
+        events.steps = Self.stepResults(of: schedule, report: report)
+        self.restores.recordOutcomes(report.restores, into: &events)
+        if let (outcome, end) = report.timeoutProbeResult,
             let index = self.plan.steps.firstIndex(where: { $0.table?.watched != nil })
         {
             events.steps[index].endedAt = end.nanoseconds
@@ -244,21 +244,21 @@ struct SimulatedRun {
         // Take outages from the steps, since one step may be many simulated faults.
         let outages = schedule.plan.steps.filter(\.isFault).map { step in
             let begin = began + step.at
-            let end = step.lostRegion == nil ? begin + SimulatedFaults.duration(of: step) : nil
+            let end = step.lostRegion == nil ? begin + SimulatedFaultTranslator.duration(of: step) : nil
             return Outage(name: "", text: step.text, from: begin, until: end)
         }
         let measures = RunMeasurements(
             log,
             history.names,
-            attempts: report.routes?.attempts(log.attempts)
+            attempts: report.routes?.attributeToHomeRegions(log.attempts)
                 .filter { $0.start < loss?.trafficEnd ?? .max },
             outages: outages,
-            findings: events.findings,
-            caches: schedule.caches.log(of: report, log, history.names),
-            routes: report.routes.map { RouteChange.all(of: $0.events) },
+            tableStepResults: events.findings,
+            caches: schedule.caches.makeCacheLog(from: report, history: log, names: history.names),
+            routes: report.routes.map { RouteChange.makeChanges(from: $0.events) },
             observation: events.observation,
             since: began
         )
-        return (events, self.plan.withAlarms(measures))
+        return (events, self.plan.addingAlarmResults(to: measures))
     }
 }

@@ -4,23 +4,23 @@ import RequestFaults
 import UserText
 
 /// Puts a verdict into words: what happened, why DynamoDB may do that, and the usual fix.
-extension Verdict {
+extension TrialVerdict {
     var whatHappened: String {
         guard let loss = self.loss else {
             let retry =
                 self.retry?.error.map { " The retry failed with \($0)." }
                 ?? (self.retry?.changes.isEmpty == false ? " The write then ran again." : "")
             let rest = self.isUnfinished ? " The program never requested the rest." : ""
-            return self.fault + retry + rest + " " + self.result
+            return self.faultText + retry + rest + " " + self.testResultText
         }
         let values = loss.difference.map { difference in
             let path = Escape.terminal(difference.path)
             if let count = difference.actual?.elementCount,
                 let expected = difference.expected?.elementCount, count != expected
             {
-                return "\(path) has \(DisplayFormat.count(count, "element")) instead of \(expected)"
+                return "\(path) has \(DisplayFormat.pluralize(count, "element")) instead of \(expected)"
             }
-            let (actual, expected) = (Self.text(difference.actual), Self.text(difference.expected))
+            let (actual, expected) = (Self.formatValue(difference.actual), Self.formatValue(difference.expected))
             guard actual != expected else { return "\(path) has another value" }
             return "\(path) is \(actual) instead of \(expected)"
         }
@@ -41,18 +41,18 @@ extension Verdict {
                 "This write has no condition, and stores a value of \(Escape.terminal(attribute)) "
                     + "that comes from that read, so it can undo a recent write."
             }
-        return "\(self.fault) \(damage)" + (self.outcome == .passed ? " The test passed." : "")
+        return "\(self.faultText) \(damage)" + (self.outcome == .passed ? " The test passed." : "")
     }
 
-    private static func text(_ value: JSONValue?) -> String {
-        value.map { KeyText.value($0) } ?? "missing"
+    private static func formatValue(_ value: JSONValue?) -> String {
+        value.map { AttributeFormatter.formatValue($0) } ?? "missing"
     }
 
     private var targetSite: String {
         self.target.site.map { " at " + Escape.terminal($0.origin.text) } ?? ""
     }
 
-    private var result: String {
+    private var testResultText: String {
         switch self.outcome {
         case .passed, .skipped:
             self.kind == .slowRecovery ? "The test passed after a long wait." : "The test passed."
@@ -61,7 +61,7 @@ extension Verdict {
         }
     }
 
-    private var fault: String {
+    private var faultText: String {
         switch self.injection.effect {
         case .failover: "The program failed over to a region that lacked its latest write."
         case .activeActive: "One operation ran in another region, which lacked the latest write."

@@ -54,7 +54,7 @@ struct Finding: Codable, Sendable {
         self.fingerprint = "\(kind.rawValue) \(test ?? "")"
     }
 
-    init(_ verdict: Verdict, of trial: Trial, _ baseline: Baseline) {
+    init(_ verdict: TrialVerdict, of trial: Trial, _ baseline: TestBaseline) {
         self.init(verdict.kind, of: trial.test, "")
         let (exchange, effect) = (verdict.exchange, verdict.injection.effect)
         (self.what, self.effect, self.trial) = (verdict.whatHappened, effect, trial)
@@ -62,7 +62,7 @@ struct Finding: Codable, Sendable {
         // A helper that drops a cursor is at fault itself, whichever caller has built the request.
         let isOfHelper = effect.kind == .remainder && verdict.kind.isDamage
         let frame = isOfHelper ? exchange.site?.frames[0] : verdict.frame ?? exchange.site?.origin
-        (self.site, self.rerun) = (exchange.place, baseline.first.rerun)
+        (self.site, self.rerun) = (exchange.siteLabel, baseline.first.rerun)
         (self.file, self.line, self.stack) = (frame?.file, frame?.line, exchange.site?.frames)
         if case .failed(let failure) = verdict.outcome {
             self.assertion = failure.text ?? failure.message
@@ -74,21 +74,21 @@ struct Finding: Codable, Sendable {
         (self.table, self.index) = (part?.table ?? exchange.streamTable, part?.index)
         let item = exchange.items.dropFirst(position).first ?? nil
         let key = item?.key ?? part?.attributes ?? [:]
-        let parts = baseline.second.exchanges.flatMap(\.request.parts)
-        let pattern = KeyPatternInference.pattern(key) { name in
+        let parts = baseline.second.requests.flatMap(\.request.parts)
+        let pattern = KeyPatternInference.inferKeyPattern(key) { name in
             parts.contains { $0.attributes[name] == key[name] }
         }
         self.key = pattern.isEmpty ? nil : pattern
         let expressions = [part?.update, part?.condition].compactMap { $0 }
         self.expression = expressions.isEmpty ? nil : expressions.joined(separator: " IF ")
-        let tables = baseline.second.exchanges.flatMap {
+        let tables = baseline.second.requests.flatMap {
             $0.request.tables + [$0.streamTable ?? ""]
         }
         let table = tables.contains(self.table ?? "") ? self.table : "*"
         let fingerprints = [frame, exchange.site?.frames[0], nil].map { frame in
             let words = [
                 verdict.kind.rawValue, effect.family, frame.map { "\($0.file):\($0.function)" },
-                self.operation, table, self.index, frame == nil ? KeyPatternInference.pattern(key) : nil,
+                self.operation, table, self.index, frame == nil ? KeyPatternInference.inferKeyPattern(key) : nil,
                 self.expression,
             ]
             let text = words.compactMap { $0 }.flatMap { $0.split(whereSeparator: \.isWhitespace) }
@@ -152,7 +152,7 @@ struct Finding: Codable, Sendable {
             .sorted()
     }
 
-    func asFlaky(_ reason: String) -> Finding {
+    func markedFlaky(reason: String) -> Finding {
         var note = self
         (note.class, note.why, note.fix, note.aliases) = (.flaky, nil, nil, nil)
         (note.fingerprint, note.what) = ("flaky " + self.fingerprint, "\(self.what) \(reason)")

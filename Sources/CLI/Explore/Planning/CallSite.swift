@@ -40,10 +40,10 @@ struct CallSite: Codable, Hashable, Sendable {
         self.frames.dropFirst(max(0, self.helperCount ?? 0)).first ?? self.frames[0]
     }
 
-    var isOfCache: Bool { self.isNamed(["cache", "cached", "caching"]) }
+    var isOfCache: Bool { self.stackContainsWord(in: ["cache", "cached", "caching"]) }
 
     /// Whether a file or function on the stack has one of these words in its name.
-    func isNamed(_ words: Set<String>) -> Bool {
+    func stackContainsWord(in words: Set<String>) -> Bool {
         self.frames.contains { !words.isDisjoint(with: "\($0.file) \($0.function)".words) }
     }
 }

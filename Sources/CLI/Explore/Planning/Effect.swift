@@ -1,7 +1,7 @@
 import JSON
 import RequestFaults
 
-/// A surprise that DynamoDB is allowed to cause.
+/// A fault or anomaly that DynamoDB is allowed to cause.
 ///
 /// No switch over this type has a `default`, so a new case forces a decision at every stage. The
 /// cases are in the order of their trials, starting with those that find the most bugs.
@@ -37,7 +37,7 @@ enum Effect: String, JSONEnum {
     /// Another caller runs in another region at the same time.
     case crossRegionRace = "cross-region-race"
 
-    /// What the program has to cope with, which decides how a trial is judged.
+    /// The situation that the program must handle, which determines how a trial is classified.
     enum Kind {
         /// The write is applied, but the client gets no confirmation.
         case unconfirmedWrite
@@ -47,7 +47,7 @@ enum Effect: String, JSONEnum {
         /// The request succeeds, and its response says that work remains.
         case remainder
         case otherRegion
-        /// DynamoDB works as usual, but the call is not alone.
+        /// DynamoDB works as usual, but another call runs concurrently or after a crash.
         case secondCaller
         /// Only the order, time or number of deliveries changes.
         case ordering
@@ -121,9 +121,9 @@ struct Injection: Codable, Hashable, Sendable {
     ///
     /// The response gets another value in this attribute, to show whether a write depends on it.
     var probedAttribute: String?
-    /// For a race or a crash.
+    /// The competing call of a race or a crash.
     var rival: Rival?
-    /// For an interleaving, in the order of their steps.
+    /// The preemptions of an interleaving, in the order of their steps.
     var preemptions: [Preemption]?
 }
 

@@ -1,7 +1,7 @@
 import JSON
 import RequestFaults
 
-/// What one run of a test sent to DynamoDB, and how it ended.
+/// The DynamoDB requests and the outcome of one run of a test.
 struct Run: Sendable {
     enum Outcome: Equatable, Sendable {
         case passed, skipped, hung
@@ -17,11 +17,11 @@ struct Run: Sendable {
     }
 
     var outcome = Outcome.passed
-    var exchanges: [Exchange] = []
+    var requests: [InterceptedRequest] = []
     /// The items that two regions wrote, after replication has caught up; null if deleted.
     var converged: [ItemID: JSONValue] = [:]
     /// The injections that took place.
-    var hits: Set<Injection> = []
+    var appliedInjections: Set<Injection> = []
     /// Why a table could not be made global.
     var blocker: String?
     var hasTriggers = false
@@ -43,17 +43,17 @@ struct Run: Sendable {
     var rerun: [String]?
     /// The tables that the run has created, each with the number of earlier requests on items.
     var createdTables: [(name: String, position: Int)] = []
-    var race = RaceRecord()
-    /// Whether a ``ClientScheduler`` has ordered the requests.
+    var race = RaceTrace()
+    /// Whether a ``InterleavingScheduler`` has ordered the requests.
     var isScheduled = false
-    /// How the test failed under a ``ClientScheduler``, although this run without one passed.
+    /// How the test failed under a ``InterleavingScheduler``, although this run without one passed.
     var scheduledFailure: (problem: String, log: String)?
-    /// By the event loop's clock.
+    /// The end time, by the event loop's clock.
     var endedAt: UInt64 = 0
 
     var hasFailed: Bool { self.outcome != .passed && self.outcome != .skipped }
 
-    var hasTransactions: Bool { self.exchanges.contains(where: \.request.isTransaction) }
+    var hasTransactions: Bool { self.requests.contains(where: \.request.isTransaction) }
 
     /// Why the run cannot be a baseline; nil if it can.
     var problem: String? {
@@ -61,18 +61,18 @@ struct Run: Sendable {
         return self.blocker ?? (self.outcome == .hung ? "it did not end" : nil)
     }
 
-    func call(of exchange: Exchange) -> ProgramCall? {
+    func programCall(for exchange: InterceptedRequest) -> ProgramCall? {
         exchange.site?.call.flatMap { self.calls.indices.contains($0) ? self.calls[$0] : nil }
     }
 
     /// The later requests of the same call, among the next `limit` requests.
-    func restOfCall(after index: Int, limit: Int = .max) -> [Exchange] {
-        self.exchanges[(index + 1)...].prefix(limit).filter {
-            $0.isInCall(of: self.exchanges[index])
+    func laterRequestsInCall(after index: Int, limit: Int = .max) -> [InterceptedRequest] {
+        self.requests[(index + 1)...].prefix(limit).filter {
+            $0.isInSameCall(as: self.requests[index])
         }
     }
 
-    func index(of id: RequestID) -> Int? { self.exchanges.firstIndex { $0.id == id } }
+    func requestIndex(of id: RequestID) -> Int? { self.requests.firstIndex { $0.id == id } }
 }
 
 /// Identifies a request in a way that survives a rerun, in which keys and table names may differ.
@@ -93,7 +93,7 @@ struct ItemID: Hashable, Sendable {
 enum Phase: String, JSONEnum { case setup, call, teardown }
 
 /// One request of the program, with its result.
-struct Exchange: Sendable {
+struct InterceptedRequest: Sendable {
     var id: RequestID
     var request: RequestSummary
     /// A hash of the operation and the body, by which a retry is recognized.
@@ -131,7 +131,7 @@ struct Exchange: Sendable {
     var isOfStrongTable = false
     /// The request, if it is a write.
     var body = JSONValue.null
-    var turn: Turn?
+    var turn: SchedulingDecision?
 
     struct Item: Sendable {
         var id: ItemID
@@ -140,7 +140,7 @@ struct Exchange: Sendable {
 
     struct Change: Sendable {
         var item: Item
-        var part: RequestSummary.Part
+        var part: RequestSummary.ItemOperation
         /// Null if there is no item.
         var before: JSONValue
         var after: JSONValue
@@ -148,35 +148,35 @@ struct Exchange: Sendable {
         var isHeld = false
     }
 
-    /// What requests from the same line of code have in common.
+    /// The operation and shape, which requests from the same line of code share.
     var kind: String { self.id.operation + " " + self.id.shape }
 
     /// The kind with its call site, since different lines can send requests of one kind.
-    var role: String { self.kind + " " + (self.site?.origin.text ?? "") }
+    var kindAndSite: String { self.kind + " " + (self.site?.origin.text ?? "") }
 
     /// Whether the code under test, which has this level, sent the request; nil includes all code.
-    func isOfProgram(at level: Int?) -> Bool {
+    func isFromCodeUnderTest(level: Int?) -> Bool {
         level == nil || self.phase == .call && self.site?.level ?? 0 == level
     }
 
     /// Whether two requests belong to one call, or to one statement of the test.
     ///
     /// A framework can read through one call of the program, and write through the next.
-    func isInOperation(of other: Exchange) -> Bool {
+    func isInSameOperation(as other: InterceptedRequest) -> Bool {
         guard let own = self.site, own.statement != 0, own.level == other.site?.level else {
-            return self.isInCall(of: other)
+            return self.isInSameCall(as: other)
         }
-        return self.isInCall(of: other) || own.statement == other.site?.statement
+        return self.isInSameCall(as: other) || own.statement == other.site?.statement
     }
 
     /// Whether two requests of a run belong to one call, as far as the call sites show.
-    func isInCall(of other: Exchange) -> Bool {
+    func isInSameCall(as other: InterceptedRequest) -> Bool {
         self.phase == other.phase && self.site?.level == other.site?.level
             && self.site?.call == other.site?.call
     }
 
     /// Whether the request names the changed item, or is a query or scan that can include it.
-    func concerns(_ change: Change) -> Bool {
+    func touchesItem(of change: Change) -> Bool {
         zip(self.request.parts, self.items).contains { part, item in
             if let item { return item.id == change.item.id }
             return part.table == change.part.table

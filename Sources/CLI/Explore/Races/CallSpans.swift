@@ -4,19 +4,19 @@ import RequestFaults
 /// Divides a run into calls, each of which is a range of consecutive requests.
 extension Run {
     /// The calls of the code under test that write.
-    func writingSpans(at level: Int?) -> [Range<Int>] {
+    func rangesOfWritingCalls(level: Int?) -> [Range<Int>] {
         var (spans, start) = ([Range<Int>](), 0)
-        while start < self.exchanges.count {
-            var span = self.span(from: start)
+        while start < self.requests.count {
+            var span = self.callRange(startingAt: start)
             start = span.upperBound
-            let requests = self.exchanges[span]
-            guard requests[span.lowerBound].isOfProgram(at: level),
+            let requests = self.requests[span]
+            guard requests[span.lowerBound].isFromCodeUnderTest(level: level),
                 let firstWrite = requests.firstIndex(where: { !$0.changes.isEmpty })
             else { continue }
             if !requests[firstWrite].hasKnownCall {
                 // Earlier reads are likely to be the test's checks of the previous call.
                 let reads = requests.flatMap(\.changes).compactMap { change in
-                    requests[..<firstWrite].lastIndex { $0.concerns(change) }
+                    requests[..<firstWrite].lastIndex { $0.touchesItem(of: change) }
                 }
                 // Plain puts whose items are then changed are likely to be the test's data.
                 let seeds = requests[firstWrite...].prefix {
@@ -24,7 +24,7 @@ extension Run {
                 }
                 let seeded = seeds.flatMap(\.changes)
                 let isSeeded = requests[seeds.endIndex...].contains {
-                    seeded.contains(where: $0.concerns)
+                    seeded.contains(where: $0.touchesItem)
                 }
                 span = (reads.min() ?? (isSeeded ? seeds.endIndex : firstWrite))..<span.upperBound
             }
@@ -33,27 +33,27 @@ extension Run {
         return spans
     }
 
-    func span(from start: Int) -> Range<Int> {
-        let end = self.exchanges.indices[(start + 1)...].first {
-            !self.exchanges[$0].continuesCall(of: self.exchanges[$0 - 1])
+    func callRange(startingAt start: Int) -> Range<Int> {
+        let end = self.requests.indices[(start + 1)...].first {
+            !self.requests[$0].continuesCall(of: self.requests[$0 - 1])
         }
-        return start..<(end ?? self.exchanges.count)
+        return start..<(end ?? self.requests.count)
     }
 
     /// Whether an earlier call could as well have happened at this position.
     ///
     /// A call that only creates items cannot, because other functions depend on them.
-    func canPostpone(_ span: Range<Int>, to position: Int) -> Bool {
+    func canPostponeCall(_ span: Range<Int>, to position: Int) -> Bool {
         guard span.upperBound <= position, !self.hasTriggers else { return false }
-        let between = self.exchanges[span.upperBound..<position].flatMap(\.changes)
-        let requests = self.exchanges[span]
-        let isAlike = requests.first?.stackPlace == self.exchanges[position].stackPlace
+        let between = self.requests[span.upperBound..<position].flatMap(\.changes)
+        let requests = self.requests[span]
+        let isAlike = requests.first?.stackSignature == self.requests[position].stackSignature
         return (isAlike || requests.flatMap(\.changes).contains { $0.before != .null })
-            && requests.allSatisfy { !between.contains(where: $0.concerns) }
+            && requests.allSatisfy { !between.contains(where: $0.touchesItem) }
     }
 }
 
-extension Exchange {
+extension InterceptedRequest {
     var hasKnownCall: Bool { self.site?.call != nil }
 
     var altersData: Bool { self.changes.contains { $0.before != $0.after } }
@@ -64,20 +64,20 @@ extension Exchange {
     }
 
     /// Without call sites, a call is taken to end with the write that a read follows.
-    func continuesCall(of previous: Exchange) -> Bool {
-        self.isInCall(of: previous) && self.site?.client == previous.site?.client
+    func continuesCall(of previous: InterceptedRequest) -> Bool {
+        self.isInSameCall(as: previous) && self.site?.client == previous.site?.client
             && (self.hasKnownCall || self.request.isWrite || previous.changes.isEmpty)
     }
 }
 
-extension Collection<Exchange> {
+extension Collection<InterceptedRequest> {
     /// Whether a call would send the same writes whatever the tables contain.
-    var isBlind: Bool {
+    var writesBlindly: Bool {
         !self.reversed().drop { $0.changes.isEmpty }.dropFirst().contains(where: \.observesData)
     }
 }
 
-extension Exchange.Change {
+extension InterceptedRequest.Change {
     var identity: [UInt8] { self.part.table.utf8 + self.item.key.serialized() }
 
     /// Unlike the IDs of items, this also compares a rival's items with a call's.

@@ -10,7 +10,7 @@ struct Preemption: Codable, Hashable, Sendable {
 }
 
 /// When a request was admitted; clients are numbered as they appear, older ones first.
-struct Turn: Sendable {
+struct SchedulingDecision: Sendable {
     var step: Int
     var client: Int
     /// The other clients whose requests were waiting.
@@ -27,7 +27,7 @@ extension Run {
 
     /// Whether several threads or tasks use an item that one of them writes.
     var hasConflictingClients: Bool {
-        let requests = self.exchanges.filter { $0.phase == .call && $0.site?.client != nil }
+        let requests = self.requests.filter { $0.phase == .call && $0.site?.client != nil }
         guard requests.contains(where: { $0.site?.client != requests[0].site?.client }) else {
             return false
         }
@@ -40,34 +40,34 @@ extension Run {
     }
 
     /// The orders of conflicting requests that take at most two preemptions.
-    func interleavings(of test: String?, level: Int?) -> [Candidate] {
-        var (result, seen) = ([Candidate](), Set<String>())
-        let byClient = Dictionary(grouping: self.exchanges.filter { $0.turn != nil }) {
+    func planInterleavings(of test: String?, level: Int?) -> [TrialCandidate] {
+        var (result, seen) = ([TrialCandidate](), Set<String>())
+        let byClient = Dictionary(grouping: self.requests.filter { $0.turn != nil }) {
             $0.turn?.client
         }
-        for request in self.exchanges where request.isOfProgram(at: level) {
+        for request in self.requests where request.isFromCodeUnderTest(level: level) {
             guard let turn = request.turn else { continue }
-            func rest(of client: Int) -> [Exchange] {
+            func remainingRequests(of client: Int) -> [InterceptedRequest] {
                 Array(
                     (byClient[client] ?? []).drop { $0.turn?.step ?? 0 < turn.step }.prefix(
                         Self.lookahead
                     )
                 )
             }
-            let (all, own) = (byClient[turn.client] ?? [], rest(of: turn.client))
+            let (all, own) = (byClient[turn.client] ?? [], remainingRequests(of: turn.client))
             for client in turn.waiting.prefix(Self.clientsMax) {
-                let others = rest(of: client)
-                let pair = "\(test ?? "") \(request.stackPlace) \(others.first?.stackPlace ?? "")"
+                let others = remainingRequests(of: client)
+                let pair = "\(test ?? "") \(request.stackSignature) \(others.first?.stackSignature ?? "")"
                 guard !seen.contains(pair),
                     others.contains(where: { own.contains(where: $0.conflicts) })
                 else { continue }
                 seen.insert(pair)
                 // A client that has lost sends fewer requests than it would as the first.
-                let isAlike = all[0].stackPlace == others[0].stackPlace
+                let isAlike = all[0].stackSignature == others[0].stackSignature
                 let length = max(others.count, isAlike ? all.count : 0)
                 // The choice of the first client is no preemption, so two more can follow.
                 let isStart = all[0].turn?.step == turn.step && !isAlike
-                for switches in Self.switches(
+                for switches in Self.preemptionSequences(
                     from: turn,
                     to: client,
                     lengths: (isStart ? own.count : 0, length)
@@ -78,12 +78,12 @@ extension Run {
                         preemptions: switches
                     )
                     let goal = Goal(
-                        site: request.place,
+                        site: request.siteLabel,
                         effect: .interleaving,
                         detail: "\(pair) \(switches.map(\.step))"
                     )
                     result.append(
-                        Candidate(trial: Trial(test: test, injections: [injection]), goal: goal)
+                        TrialCandidate(trial: Trial(test: test, injections: [injection]), goal: goal)
                     )
                 }
             }
@@ -95,7 +95,7 @@ extension Run {
     }
 
     /// The ways to switch to another client, back within its requests, and to it again.
-    private static func switches(from turn: Turn, to client: Int, lengths: (own: Int, other: Int))
+    private static func preemptionSequences(from turn: SchedulingDecision, to client: Int, lengths: (own: Int, other: Int))
         -> [[Preemption]]
     {
         let first = Preemption(step: turn.step, client: client)
@@ -110,23 +110,23 @@ extension Run {
     }
 }
 
-extension Exchange {
-    fileprivate func conflicts(with other: Exchange) -> Bool {
-        self.changes.contains(where: other.concerns) || other.changes.contains(where: self.concerns)
+extension InterceptedRequest {
+    fileprivate func conflicts(with other: InterceptedRequest) -> Bool {
+        self.changes.contains(where: other.touchesItem) || other.changes.contains(where: self.touchesItem)
     }
 }
 
-extension TrialRunner {
+extension FaultTrialRunner {
     /// Judges an order of the test's own threads by the test's result.
-    func finding(inInterleaved run: Run, of trial: Trial) async throws(ClusterError) -> Finding? {
+    func classifyInterleaving(_ run: Run, of trial: Trial) async throws(ClusterError) -> Finding? {
         let (injection, usual) = (trial.injections[0], self.baseline.first)
-        guard run.hasFailed, run.hits.contains(injection), let preemptions = injection.preemptions,
-            let target = usual.index(of: injection.target).map({ usual.exchanges[$0] }),
-            let start = usual.exchanges.compactMap(\.turn).first(where: {
+        guard run.hasFailed, run.appliedInjections.contains(injection), let preemptions = injection.preemptions,
+            let target = usual.requestIndex(of: injection.target).map({ usual.requests[$0] }),
+            let start = usual.requests.compactMap(\.turn).first(where: {
                 $0.client == target.turn?.client && $0.waiting.contains(preemptions[0].client)
             })
         else { return nil }
-        var verdict = Verdict(
+        var verdict = TrialVerdict(
             kind: .wrongResult,
             injection: injection,
             target: target,
@@ -139,13 +139,13 @@ extension TrialRunner {
         ]
         if case .failed(let failure) = run.outcome, failure.isRaisedByProgram {
             verdict.kind = .errorSurfaced
-        } else if try await self.run(swapped).hasFailed {
+        } else if try await self.runTrial(swapped).hasFailed {
             // The test fails even if the callers only swap places, so it expects one to be first.
             verdict.kind = .resultOrder
         }
-        // Many orders show one bug. Its mark is the write of a client that was interrupted.
-        let latest = run.exchanges.last { $0.turn?.preempted != nil }?.turn
-        let resumed = run.exchanges.filter {
+        // Many orders show the same bug, so identify it by the write of the preempted client.
+        let latest = run.requests.last { $0.turn?.preempted != nil }?.turn
+        let resumed = run.requests.filter {
             $0.turn?.step ?? 0 >= latest?.step ?? 0 && $0.request.isWrite
         }
         verdict.exchange =

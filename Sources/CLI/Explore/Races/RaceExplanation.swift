@@ -5,10 +5,10 @@ import RequestFaults
 import UserText
 
 /// Puts an anomaly into words.
-extension Anomaly {
-    func whatHappened(_ script: RivalScript) -> String {
-        let names = [self.culprit, script.requests[0]].map(Self.name)
-        let function = script.deciding(self.culprit).map(\.function).flatMap {
+extension SerializabilityAnomaly {
+    func explanationText(for script: CompetingCallScript) -> String {
+        let names = [self.culprit, script.requests[0]].map(Self.entryFunctionName)
+        let function = script.findFrameToBlame(for: self.culprit).map(\.function).flatMap {
             $0.isEmpty ? nil : $0
         }
         let name = function.map { Escape.terminal($0, max: 60) + "()" } ?? names[0]
@@ -74,7 +74,7 @@ extension Anomaly {
     }
 
     /// The function that the test has called, without the decorators around it.
-    static func name(of request: Exchange) -> String? {
+    static func entryFunctionName(of request: InterceptedRequest) -> String? {
         let generic: Set = ["wrapper", "wrapped", "inner", "decorated", "decorator", "anonymous"]
         let frame = request.site?.frames.last {
             !$0.function.isEmpty && generic.isDisjoint(with: $0.function.words)
@@ -83,25 +83,25 @@ extension Anomaly {
     }
 }
 
-extension CallState.Difference {
+extension FinalItemStates.Difference {
     /// A sentence such as `points is 3`.
     fileprivate var actualText: String {
         let key =
             self.change.map {
-                self.isGenerated ? KeyPatternInference.pattern($0.item.key) : KeyText.key($0.item.key)
+                self.isGenerated ? KeyPatternInference.inferKeyPattern($0.item.key) : AttributeFormatter.formatKey($0.item.key)
             } ?? ""
         guard case .value(let path) = self.kind else {
             guard self.isGenerated else {
                 return "The item \(key) " + (self.kind == .extra ? "exists" : "is missing")
             }
-            return "The table has \(DisplayFormat.count(self.counts.actual, "new item")) with \(key)"
+            return "The table has \(DisplayFormat.pluralize(self.counts.actual, "new item")) with \(key)"
         }
-        let (name, value, other) = self.values(at: path)
+        let (name, value, other) = self.comparedValues(at: path)
         if let count = value?.elementCount, count != other?.elementCount {
-            return "\(name) of \(key) has \(DisplayFormat.count(count, "element"))"
+            return "\(name) of \(key) has \(DisplayFormat.pluralize(count, "element"))"
         }
         return "\(name) of \(key) is "
-            + (value.map { KeyText.value($0, unlike: other) } ?? "missing")
+            + (value.map { AttributeFormatter.formatValue($0, comparedTo: other) } ?? "missing")
     }
 
     fileprivate var expectedText: String {
@@ -109,14 +109,14 @@ extension CallState.Difference {
             return self.isGenerated
                 ? "\(self.counts.expected)" : self.kind == .extra ? "no such item" : "that item"
         }
-        let (_, other, value) = self.values(at: path)
+        let (_, other, value) = self.comparedValues(at: path)
         if let count = value?.elementCount, count != other?.elementCount {
-            return DisplayFormat.count(count, "element")
+            return DisplayFormat.pluralize(count, "element")
         }
-        return value.map { KeyText.value($0, unlike: other) } ?? "no value"
+        return value.map { AttributeFormatter.formatValue($0, comparedTo: other) } ?? "no value"
     }
 
-    private func values(at path: String) -> (name: String, actual: JSONValue?, expected: JSONValue?)
+    private func comparedValues(at path: String) -> (name: String, actual: JSONValue?, expected: JSONValue?)
     {
         let (actual, expected) = (self.actualItem.leaves[path], self.expectedItem.leaves[path])
         guard actual == nil, expected == nil else {
@@ -130,13 +130,13 @@ extension CallState.Difference {
 
 extension Finding {
     init(
-        _ anomaly: Anomaly,
-        _ script: RivalScript,
+        _ anomaly: SerializabilityAnomaly,
+        _ script: CompetingCallScript,
         in run: Run,
         of trial: Trial,
-        _ baseline: Baseline
+        _ baseline: TestBaseline
     ) {
-        var verdict = Verdict(
+        var verdict = TrialVerdict(
             kind: anomaly.kind,
             injection: script.injection,
             target: anomaly.culprit,
@@ -144,22 +144,22 @@ extension Finding {
             outcome: .passed
         )
         verdict.allowsStrongTables = !baseline.first.hasTransactions
-        verdict.frame = script.deciding(anomaly.culprit)
+        verdict.frame = script.findFrameToBlame(for: anomaly.culprit)
         self.init(verdict, of: trial, baseline)
-        self.what = anomaly.whatHappened(script)
+        self.what = anomaly.explanationText(for: script)
         if !script.injection.effect.isMultiRegion { self.fix = anomaly.fix ?? self.fix }
         self.interleaving = Interleaving(run.race, script, culprit: anomaly.culprit)
     }
 }
 
-extension RivalScript {
+extension CompetingCallScript {
     /// The innermost function that makes both the write and the request on which it depends.
-    fileprivate func deciding(_ write: Exchange) -> Frame? {
-        let position = self.usualRequests.firstIndex { $0.id == write.id } ?? self.target
-        let changes = self.usualRequests[position].changes
-        let partner = self.usualRequests[..<position].last {
+    fileprivate func findFrameToBlame(for write: InterceptedRequest) -> Frame? {
+        let position = self.baselineRequests.firstIndex { $0.id == write.id } ?? self.target
+        let changes = self.baselineRequests[position].changes
+        let partner = self.baselineRequests[..<position].last {
             self.injection.effect == .crash
-                ? $0.altersData : $0.observesData && changes.contains(where: $0.concerns)
+                ? $0.altersData : $0.observesData && changes.contains(where: $0.touchesItem)
         }
         guard !self.injection.effect.isMultiRegion, let own = write.site?.frames,
             let other = partner?.site?.frames

@@ -1,7 +1,7 @@
 import JSON
 import RequestFaults
 
-/// A second caller, for which recorded writes stand in.
+/// A competing caller (the rival), which is simulated by replaying recorded writes.
 struct Rival: Codable, Hashable, Sendable {
     enum Order: String, JSONEnum {
         /// The rival stops at the injection's target: it pauses in a race, and ends in a crash.
@@ -31,36 +31,36 @@ struct Rival: Codable, Hashable, Sendable {
 }
 
 /// A rival's requests as the baseline has recorded them, and the call that they compete with.
-struct RivalScript: Sendable {
+struct CompetingCallScript: Sendable {
     let injection: Injection
     let rival: Rival
     let recording: Run
     /// The positions of the call and of the target in the recording.
     let call: Range<Int>
     let target: Int
-    let requests: [Exchange]
+    let requests: [InterceptedRequest]
     /// The position of an earlier call that is undone, so that it can happen later instead.
     let postponed: Range<Int>?
 
     /// Returns nil if the injection has no rival, or if the recording lacks its requests.
     init?(_ injection: Injection, in recording: Run) {
-        guard let rival = injection.rival, let start = recording.index(of: rival.call),
-            let target = recording.index(of: injection.target),
-            let source = recording.index(of: rival.otherCall ?? rival.call),
-            recording.span(from: start).contains(target),
-            let change = recording.exchanges[target].changes.first
+        guard let rival = injection.rival, let start = recording.requestIndex(of: rival.call),
+            let target = recording.requestIndex(of: injection.target),
+            let source = recording.requestIndex(of: rival.otherCall ?? rival.call),
+            recording.callRange(startingAt: start).contains(target),
+            let change = recording.requests[target].changes.first
         else { return nil }
         (self.injection, self.rival, self.recording) = (injection, rival, recording)
-        (self.call, self.target) = (recording.span(from: start), target)
-        let span = recording.span(from: source)
-        self.postponed = recording.canPostpone(span, to: start) ? span : nil
+        (self.call, self.target) = (recording.callRange(startingAt: start), target)
+        let span = recording.callRange(startingAt: source)
+        self.postponed = recording.canPostponeCall(span, to: start) ? span : nil
         guard let borrowed = rival.borrowed else {
-            self.requests = Array(recording.exchanges[span])
+            self.requests = Array(recording.requests[span])
             return
         }
         guard let body = try? JSONValue(parsing: Array(borrowed.body.utf8)), body.members != nil
         else { return nil }
-        var request = recording.exchanges[target]
+        var request = recording.requests[target]
         request.body = body
         request.body["TableName"] = .string(change.part.table)
         if body["Key"] != nil { request.body["Key"] = change.item.key }
@@ -72,9 +72,9 @@ struct RivalScript: Sendable {
     }
 
     /// Whether the rival would send the same writes after the call.
-    var canGoLast: Bool { self.requests.isBlind && self.rival.borrowed?.followsRead != true }
+    var canGoLast: Bool { self.requests.writesBlindly && self.rival.borrowed?.followsRead != true }
 
-    var usualRequests: ArraySlice<Exchange> { self.recording.exchanges[self.call] }
+    var baselineRequests: ArraySlice<InterceptedRequest> { self.recording.requests[self.call] }
 
     /// The number of the rival's requests that precede the call.
     var headStart: Int {
@@ -87,15 +87,15 @@ struct RivalScript: Sendable {
     }
 }
 
-/// What a rival and a call did in one run.
-struct RaceRecord: Sendable {
+/// The requests of a call and its rival in one run.
+struct RaceTrace: Sendable {
     struct Step: Sendable {
         var isOfRival: Bool
-        var exchange: Exchange
+        var exchange: InterceptedRequest
     }
 
     var steps: [Step] = []
-    var pairing = ValuePairing()
+    var pairing = GeneratedValueMap()
     /// Whether the call got to the target while the rival was paused.
     var reachedTarget = false
     /// Whether the call waited for the rival, which was therefore allowed to finish.
@@ -105,8 +105,8 @@ struct RaceRecord: Sendable {
     /// After a race across regions, the items on which the regions agree, by their identity.
     var converged: [[UInt8]: JSONValue] = [:]
 
-    var callRequests: [Exchange] { self.steps.filter { !$0.isOfRival }.map(\.exchange) }
-    var rivalChanges: [Exchange.Change] {
+    var callRequests: [InterceptedRequest] { self.steps.filter { !$0.isOfRival }.map(\.exchange) }
+    var rivalChanges: [InterceptedRequest.Change] {
         self.steps.filter(\.isOfRival).flatMap(\.exchange.changes)
     }
 }

@@ -1,7 +1,7 @@
 import CommandKit
 import UserText
 
-/// How much of what a PASS requires has been tried.
+/// The call sites and faults that were tried, out of those that a PASS requires.
 struct Coverage: Codable, Sendable {
     struct Gap: Codable, Sendable {
         var site: String
@@ -24,18 +24,18 @@ struct Coverage: Codable, Sendable {
     var isComplete: Bool { self.gaps.isEmpty && self.testsLeft == 0 }
 
     var text: String {
-        "Coverage: \(self.callSitesCovered) of \(DisplayFormat.count(self.callSites, "call site")) got "
-            + "every effect (\(self.faultsCovered) of \(DisplayFormat.count(self.faults, "fault"))"
+        "Coverage: \(self.callSitesCovered) of \(DisplayFormat.pluralize(self.callSites, "call site")) got "
+            + "every effect (\(self.faultsCovered) of \(DisplayFormat.pluralize(self.faults, "fault"))"
             + (self.faultsFromEarlierRuns > 0
                 ? ", \(self.faultsFromEarlierRuns) in earlier runs)" : ")")
             + (self.testsLeft > 0
-                ? "; \(DisplayFormat.count(self.testsLeft, "test")) may reach more" : "")
+                ? "; \(DisplayFormat.pluralize(self.testsLeft, "test")) may reach more" : "")
     }
 
     var gapLines: [String] {
         self.gaps.map {
             Escape.terminal(
-                "\($0.site): \(NameList.text($0.effects, max: 3)), \($0.reason)",
+                "\($0.site): \(NameList.format($0.effects, max: 3)), \($0.reason)",
                 max: 300
             )
         }
@@ -44,8 +44,8 @@ struct Coverage: Codable, Sendable {
 
 extension Coverage {
     /// `reasonToStop` explains the goals for which there was no time.
-    init(_ schedule: Schedule, reasonToStop: String) {
-        let (covered, open) = (schedule.covered, schedule.open)
+    init(_ schedule: TrialScheduler, reasonToStop: String) {
+        let (covered, open) = (schedule.coveredGoals, schedule.openGoals)
         let openSites = Set(open.keys.map(\.site))
         self.callSites = openSites.union(covered.map(\.site)).count
         self.callSitesCovered = self.callSites - openSites.count

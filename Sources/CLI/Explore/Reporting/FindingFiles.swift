@@ -19,11 +19,11 @@ struct ReplayFile: Codable, Sendable {
     var runner: RunnerOptions?
     var finding: Finding
 
-    static func read(_ path: String) throws(UsageError) -> ReplayFile {
+    static func load(from path: String) throws(UsageError) -> ReplayFile {
         let hint = "Name a file that atoll explore has written, from a \"Replay:\" line."
-        let text = try FindingFiles.read(path, hint: hint)
+        let text = try FindingFiles.readTextFile(path, hint: hint)
         let json: JSONValue
-        do { json = try text.json() } catch { throw UsageError(error.description, hint: hint) }
+        do { json = try text.parseJSON() } catch { throw UsageError(error.description, hint: hint) }
         guard let format = json["format"]?.int else {
             throw UsageError("\(path) is not a finding", hint: hint)
         }
@@ -31,7 +31,7 @@ struct ReplayFile: Codable, Sendable {
             throw UsageError("\(path) has the unknown format \(format)", hint: "Upgrade Atoll.")
         }
         let file: ReplayFile
-        do throws(JSONMismatch) {
+        do throws(JSONDecodingError) {
             file = try json.decoded()
         } catch {
             throw UsageError(
@@ -48,7 +48,7 @@ struct ReplayFile: Codable, Sendable {
     /// A test that fails for as long as the finding's effect breaks the program.
     ///
     /// It explores again instead of replaying, because a fix usually changes the requests.
-    func regressionTest(inPython: Bool) -> String {
+    func renderRegressionTest(inPython: Bool) -> String {
         let effects = (self.finding.trial?.injections ?? []).map(\.effect.name)
         var options = ["explore", "--effect", effects.joined(separator: ",")]
         if effects.count > 1 { options += ["--budget", "10m"] }
@@ -60,19 +60,19 @@ struct ReplayFile: Codable, Sendable {
         let comment = [self.finding.location, self.finding.what].map {
             "# \(Escape.terminal($0, max: 300))\n"
         }.joined()
-        options += self.runner?.words ?? []
+        options += self.runner?.arguments ?? []
         let rivalTest = self.finding.trial?.injections[0].rival?.borrowed?.test
         guard inPython, let test = self.finding.test else {
             options += [self.finding.test, rivalTest].compactMap { $0.map { "--test=" + $0 } }
             let words = ["atoll"] + options + ["--"] + self.command
             return "#!/bin/sh\n\(comment)exec \(words.shellLine)\n"
         }
-        func literal(_ text: String) -> String {
+        func pythonStringLiteral(_ text: String) -> String {
             String(decoding: JSONValue.string(text).serialized(), as: UTF8.self)
         }
         let arguments =
-            ([test] + options.dropFirst()).map(literal).joined(separator: ", ")
-            + (rivalTest.map { ", rival_test=" + literal($0) } ?? "")
+            ([test] + options.dropFirst()).map(pythonStringLiteral).joined(separator: ", ")
+            + (rivalTest.map { ", rival_test=" + pythonStringLiteral($0) } ?? "")
         // Python would read `coding:` in a comment on the first two lines as an encoding.
         return """
             from pytest_atoll.regression import assert_no_findings
@@ -93,18 +93,18 @@ enum FindingFiles {
     private static let formatLine = "# Format 2: each line below applies only to its own call site."
 
     /// Reads a file; `hint` is the fix for an error that has none of its own.
-    fileprivate static func read(_ path: String, hint: String) throws(UsageError) -> TextFile {
+    fileprivate static func readTextFile(_ path: String, hint: String) throws(UsageError) -> TextFile {
         do { return try TextFile(path, limit: self.limit) } catch {
             throw UsageError(error.description, hint: error.hint.isEmpty ? hint : error.hint)
         }
     }
 
     /// The fingerprints in a file, one per line; a line that starts with `#` is a comment.
-    static func accepted(in path: String) throws(UsageError) -> Set<String> {
+    static func readAcceptedFindings(from path: String) throws(UsageError) -> Set<String> {
         let hint = "Create it with: atoll explore --accept -- COMMAND"
-        let file = try self.read(path, hint: hint)
+        let file = try self.readTextFile(path, hint: hint)
         if let offset = file.bytes.firstIndex(of: 0) {
-            let error = file.error(at: offset, "contains a NUL byte, so it is not text")
+            let error = file.makeError(at: offset, "contains a NUL byte, so it is not text")
             throw UsageError(error.description, hint: hint)
         }
         let lines = file.text.split(whereSeparator: \.isNewline)
@@ -115,7 +115,7 @@ enum FindingFiles {
     }
 
     /// Appends findings to the file of accepted ones, and keeps what it has.
-    static func accept(_ findings: [Finding], in path: String) throws(FileError) {
+    static func appendAcceptedFindings(_ findings: [Finding], to path: String) throws(FileError) {
         var bytes =
             Files.exists(path)
             ? try Files.read(path) : Array("# Findings that atoll explore accepts.\n".utf8)
@@ -131,8 +131,8 @@ enum FindingFiles {
         try Files.write(bytes, to: path)
     }
 
-    /// Writes a finding's log and replay file, and enters their paths.
-    static func write(
+    /// Writes a finding's log and replay file, and stores their paths in the finding.
+    static func writeLogAndReplayFile(
         _ finding: inout Finding,
         log: String,
         _ options: ExploreOptions,
@@ -142,17 +142,17 @@ enum FindingFiles {
             "\(folder)/\(finding.id)"
             + (finding.isAccepted(by: options.accepted) ? "-accepted" : "")
         if !log.isEmpty {
-            try Files.write(Array(Escape.output(log + "\n").utf8), to: stem + ".log")
+            try Files.write(Array(Escape.sanitizeOutput(log + "\n").utf8), to: stem + ".log")
             finding.log = stem + ".log"
         }
         guard finding.trial != nil else { return }
         let json = JSONValue(encoding: ReplayFile(finding, options))
-        try Files.write(Array((json.pretty() + "\n").utf8), to: stem + ".json")
+        try Files.write(Array((json.prettyPrinted() + "\n").utf8), to: stem + ".json")
         finding.replay = stem + ".json"
     }
 
     /// Writes a regression test for each finding unless it exists, and returns the paths.
-    static func writeTests(
+    static func writeRegressionTests(
         for findings: [Finding],
         _ options: ExploreOptions,
         isPytest: Bool,
@@ -164,10 +164,10 @@ enum FindingFiles {
         for finding in findings where finding.trial != nil {
             // Beside the test that showed it, so that the same settings apply.
             let file = (isPytest ? finding.test : nil).map { String($0.prefix { $0 != ":" }) }
-            let place = file.flatMap { Files.exists($0) ? Files.directory(of: $0) : nil } ?? folder
+            let place = file.flatMap { Files.exists($0) ? Files.parentDirectory(of: $0) : nil } ?? folder
             let path = "\(place)/test_atoll_\(finding.id).\(file == nil ? "sh" : "py")"
-            let text = ReplayFile(finding, options).regressionTest(inPython: isPytest)
-            _ = try Files.create(Array(text.utf8), at: path)
+            let text = ReplayFile(finding, options).renderRegressionTest(inPython: isPytest)
+            _ = try Files.createIfAbsent(Array(text.utf8), at: path)
             paths.append(path)
         }
         return paths

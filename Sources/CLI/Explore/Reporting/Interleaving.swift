@@ -18,7 +18,7 @@ struct Interleaving: Codable, Sendable {
     var callers: [String]
     var steps: [Step] = []
 
-    init(_ record: RaceRecord, _ script: RivalScript, culprit: Exchange) {
+    init(_ record: RaceTrace, _ script: CompetingCallScript, culprit: InterceptedRequest) {
         let isCrash = script.injection.effect == .crash
         let writes = [true, false].map { isOfRival in
             record.steps.last { $0.isOfRival == isOfRival && $0.exchange.request.isWrite }?.exchange
@@ -27,7 +27,7 @@ struct Interleaving: Codable, Sendable {
             isCrash
             ? ["first attempt", "second attempt"]
             : writes.enumerated().map { number, write in
-                let name = script.rival.isSameCall ? nil : write.flatMap(Anomaly.name)
+                let name = script.rival.isSameCall ? nil : write.flatMap(SerializabilityAnomaly.entryFunctionName)
                 let region =
                     script.injection.effect.isMultiRegion ? write.map { " in " + $0.region } : nil
                 return (name ?? "call \(number + 1)") + (region ?? "")
@@ -36,7 +36,7 @@ struct Interleaving: Codable, Sendable {
             let isCulprit = !isCrash && !step.isOfRival && step.exchange.id == culprit.id
             return Step(
                 caller: step.isOfRival ? 0 : 1,
-                text: Self.text(step.exchange) + (isCulprit ? "  <- this write" : ""),
+                text: Self.formatRequest(step.exchange) + (isCulprit ? "  <- this write" : ""),
                 isWrite: step.exchange.request.isWrite
             )
         }
@@ -45,18 +45,18 @@ struct Interleaving: Codable, Sendable {
                 steps.prefix(script.headStart) + [Step(caller: 0, text: "(stops)")]
                 + steps.dropFirst(script.headStart).prefix { $0.caller == 1 }
         }
-        self.append(steps)
+        self.appendAbridgedSteps(steps)
     }
 
     /// The requests of the threads or tasks that took part in preemptions.
     init(_ run: Run, _ preemptions: [Preemption]) {
-        let first = run.exchanges.first { $0.turn?.step == preemptions.first?.step }?.turn
+        let first = run.requests.first { $0.turn?.step == preemptions.first?.step }?.turn
         let clients = Set(preemptions.map(\.client) + [first?.preempted].compactMap { $0 }).sorted()
         self.callers = clients.indices.map { "caller \($0 + 1)" }
-        self.append(
-            run.exchanges.compactMap { exchange in
+        self.appendAbridgedSteps(
+            run.requests.compactMap { exchange in
                 clients.firstIndex { $0 == exchange.turn?.client }.map {
-                    Step(caller: $0, text: Self.text(exchange), isWrite: exchange.request.isWrite)
+                    Step(caller: $0, text: Self.formatRequest(exchange), isWrite: exchange.request.isWrite)
                 }
             }
         )
@@ -70,7 +70,7 @@ struct Interleaving: Codable, Sendable {
             }
     }
 
-    private mutating func append(_ steps: [Step]) {
+    private mutating func appendAbridgedSteps(_ steps: [Step]) {
         var rest = steps[...]
         while let caller = rest.first?.caller, self.steps.count < Self.stepsMax {
             let turn = rest.prefix { $0.caller == caller }
@@ -87,11 +87,11 @@ struct Interleaving: Codable, Sendable {
         }
     }
 
-    private static func text(_ request: Exchange) -> String {
+    private static func formatRequest(_ request: InterceptedRequest) -> String {
         let place = request.site?.origin.text.split(separator: "/").last.map {
             request.id.operation + "  " + $0
         }
-        return Escape.terminal(place ?? request.place, max: 60)
+        return Escape.terminal(place ?? request.siteLabel, max: 60)
             + (request.error == nil ? "" : "  fails")
     }
 }

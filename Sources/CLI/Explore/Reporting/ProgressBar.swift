@@ -21,18 +21,18 @@ import Glibc
 
     init(on loop: EventLoop) {
         let period: UInt64 = self.isTerminal ? 100_000_000 : 30_000_000_000
-        self.timer = loop.timer(afterNanoseconds: period, everyNanoseconds: period) { self.draw() }
+        self.timer = loop.startTimer(afterNanoseconds: period, everyNanoseconds: period) { self.draw() }
     }
 
-    /// Prints a line that stays.
-    func print(_ line: String) {
+    /// Prints a line that the bar does not overwrite.
+    func printLine(_ line: String) {
         Files.write(
             Array(((self.isTerminal ? "\r\u{1B}[K" : "") + line + "\n").utf8),
             to: STDERR_FILENO
         )
     }
 
-    func end() {
+    func stopAndClear() {
         self.timer?.cancel()
         if self.isTerminal { Files.write(Array("\r\u{1B}[K".utf8), to: STDERR_FILENO) }
     }
@@ -46,8 +46,8 @@ import Glibc
                 + String(repeating: "░", count: Self.width - filled)
             line =
                 (self.isTerminal ? bar + " " : "") + "\(status.done)/\(status.total) faults, "
-                + DisplayFormat.count(status.trials, "trial")
-            if status.testsLeft > 0 { line += ", \(DisplayFormat.count(status.testsLeft, "test")) to go" }
+                + DisplayFormat.pluralize(status.trials, "trial")
+            if status.testsLeft > 0 { line += ", \(DisplayFormat.pluralize(status.testsLeft, "test")) to go" }
         }
         Files.write(
             Array((self.isTerminal ? "\r\(line)\u{1B}[K" : line + "\n").utf8),

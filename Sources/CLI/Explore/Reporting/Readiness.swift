@@ -2,7 +2,7 @@ import JSON
 import RequestFaults
 import UserText
 
-/// Collects what each write of the program has survived.
+/// Tracks which hazards each write of the program has survived.
 struct Readiness: Codable, Sendable {
     enum Hazard: String, JSONEnum {
         case retry, race, crash, failover, twoRegions
@@ -20,7 +20,7 @@ struct Readiness: Codable, Sendable {
         }
     }
 
-    /// A later case replaces an earlier one.
+    /// The result for one write and hazard; a later case takes precedence over an earlier one.
     enum Result: String, JSONEnum {
         /// No read precedes the write, for a race; it is its call's only write, for a crash.
         case notApplicable = "n/a"
@@ -39,55 +39,55 @@ struct Readiness: Codable, Sendable {
 
     private var rows: [String: Row] = [:]
 
-    /// Enters the writes of a passing run.
-    mutating func add(_ planner: RacePlanner) {
-        for span in planner.spans {
-            let requests = planner.run.exchanges[span]
+    /// Adds a row for each write site of a passing run.
+    mutating func registerWriteSites(from planner: RaceTrialPlanner) {
+        for span in planner.callRanges {
+            let requests = planner.run.requests[span]
             // Another thread, or another call of the same statement, may have made the read.
-            let operation = planner.run.exchanges[..<span.lowerBound].suffix(4).filter {
-                $0.isInOperation(of: requests[span.lowerBound])
+            let operation = planner.run.requests[..<span.lowerBound].suffix(4).filter {
+                $0.isInSameOperation(as: requests[span.lowerBound])
             }
             let followsRead =
-                operation.contains { $0.changes.isEmpty && $0.hasKnownCall } || !requests.isBlind
+                operation.contains { $0.changes.isEmpty && $0.hasKnownCall } || !requests.writesBlindly
             let writes = span.filter { !requests[$0].changes.isEmpty }
             for index in writes {
-                let site = requests[index].place
+                let site = requests[index].siteLabel
                 self.rows[site] =
                     self.rows[site] ?? Row(site: site, table: requests[index].changes[0].part.table)
                 for hazard in Hazard.allCases {
                     let isImmune =
                         hazard == .race && !followsRead || hazard == .crash && writes.count == 1
-                    self.raise(site, hazard, to: isImmune ? .notApplicable : .notTried)
+                    self.escalateResult(site: site, hazard: hazard, to: isImmune ? .notApplicable : .notTried)
                 }
             }
         }
     }
 
-    /// Enters a trial whose fault took place; `usual` is the test's run without faults.
-    mutating func add(_ injection: Injection, _ finding: Finding?, usual: Run) {
+    /// Records a trial whose fault took place, given the test's run without faults.
+    mutating func recordTrial(_ injection: Injection, finding: Finding?, baseline: Run) {
         guard let hazard = Hazard(injection.effect), finding?.class != .flaky,
-            let start = usual.index(of: injection.rival?.call ?? injection.target)
+            let start = baseline.requestIndex(of: injection.rival?.call ?? injection.target)
         else { return }
-        let requests = usual.exchanges[
-            hazard == .retry ? start..<start + 1 : usual.span(from: start)
+        let requests = baseline.requests[
+            hazard == .retry ? start..<start + 1 : baseline.callRange(startingAt: start)
         ]
-        let sites = requests.filter(\.request.isWrite).map(\.place)
+        let sites = requests.filter(\.request.isWrite).map(\.siteLabel)
         guard let finding, ![.replicationLag, .slowRecovery].contains(finding.class) else {
             // Without any condition, a call survives its own copy only by writing the same data.
             let isGuarded = requests.contains { $0.changes.contains { $0.part.condition != nil } }
             let isWeak = injection.rival?.isSameCall == true && hazard != .crash && !isGuarded
-            for site in sites where !isWeak { self.raise(site, hazard, to: .survived) }
+            for site in sites where !isWeak { self.escalateResult(site: site, hazard: hazard, to: .survived) }
             return
         }
         let result: Result =
             finding.class.isDamage || finding.class == .lossIfGlobal ? .failed : .note
         // A crash breaks a call's writes together.
         let blamed = finding.site.flatMap { self.rows[$0] == nil || hazard == .crash ? nil : [$0] }
-        for site in blamed ?? sites { self.raise(site, hazard, to: result) }
+        for site in blamed ?? sites { self.escalateResult(site: site, hazard: hazard, to: result) }
     }
 
-    /// The rows for the report, in which a write with `open` goals has not yet survived.
-    func table(open: some Sequence<Goal>) -> [Row] {
+    /// Returns the report's rows, in which a write with open goals does not count as survived.
+    func makeReportRows(openGoals open: some Sequence<Goal>) -> [Row] {
         var rows = self.rows
         for goal in open {
             guard let name = Hazard(goal.effect)?.rawValue,
@@ -95,14 +95,14 @@ struct Readiness: Codable, Sendable {
             else { continue }
             rows[goal.site]?.results[name] = .notTried
         }
-        func rank(_ row: Row) -> (Substring, Int, String) {
+        func sortKey(_ row: Row) -> (Substring, Int, String) {
             let line = row.site.drop { $0 != ":" }.dropFirst().prefix(while: \.isNumber)
             return (row.site.prefix { $0 != ":" }, Int(line) ?? 0, row.site)
         }
-        return rows.values.sorted { rank($0) < rank($1) }
+        return rows.values.sorted { sortKey($0) < sortKey($1) }
     }
 
-    private mutating func raise(_ site: String, _ hazard: Hazard, to result: Result) {
+    private mutating func escalateResult(site: String, hazard: Hazard, to result: Result) {
         let known = self.rows[site]?.results[hazard.rawValue]
         self.rows[site]?.results[hazard.rawValue] = Result.allCases.last {
             $0 == known || $0 == result

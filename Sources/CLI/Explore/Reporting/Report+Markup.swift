@@ -19,7 +19,7 @@ extension Report {
 
     /// One test case for each finding and note, and one for the exploration itself.
     var junit: String {
-        func testCase(_ name: String, _ finding: Finding?, _ element: String?, _ lines: [String])
+        func renderJUnitTestCase(_ name: String, _ finding: Finding?, _ element: String?, _ lines: [String])
             -> String
         {
             let place = finding?.file.map {
@@ -36,15 +36,15 @@ extension Report {
         let skipped = self.accepted + self.notes
         let cases =
             [
-                testCase(
+                renderJUnitTestCase(
                     "exploration",
                     nil,
                     isInconclusive ? "error" : nil,
                     [self.problem?.message ?? self.summary]
                 )
             ]
-            + self.findings.map { testCase($0.fingerprint, $0, "failure", $0.details) }
-            + skipped.map { testCase($0.fingerprint, $0, "skipped", $0.details) }
+            + self.findings.map { renderJUnitTestCase($0.fingerprint, $0, "failure", $0.details) }
+            + skipped.map { renderJUnitTestCase($0.fingerprint, $0, "skipped", $0.details) }
         return """
             <?xml version="1.0" encoding="UTF-8"?>
             <testsuite name="atoll explore" tests="\(cases.count)" \
@@ -57,30 +57,30 @@ extension Report {
 
     /// A page that needs no other file.
     var html: String {
-        func assertion(_ text: String) -> String {
+        func renderAssertion(_ text: String) -> String {
             let lines = text.split(separator: "\n").map { Escape.xml(String($0)) }
             guard lines.count > 1 || text.count > 200 else { return "" }
             return "<details><summary>The test's failure</summary>"
                 + "<pre>\(lines.joined(separator: "\n"))</pre></details>"
         }
         let untried = self.omissions + (self.coverage?.gapLines ?? [])
-        func cards(_ findings: [Finding]) -> String {
+        func renderFindingCards(_ findings: [Finding]) -> String {
             findings
                 .map { finding in
                     "<article class=\"\(finding.class.rawValue)\">"
                         + "<h3>\(Escape.xml(finding.title))</h3>"
                         + "<code>\(Escape.xml(finding.location))</code>"
                         + finding.htmlDetails
-                        + assertion(finding.assertion ?? "")
+                        + renderAssertion(finding.assertion ?? "")
                         + "</article>\n"
                 }
                 .joined()
         }
-        func folded(_ title: String, _ findings: [Finding]) -> String {
+        func renderCollapsedSection(_ title: String, _ findings: [Finding]) -> String {
             findings.isEmpty
                 ? ""
                 : "<details><summary>\(title) (\(findings.count))</summary>"
-                    + cards(findings) + "</details>"
+                    + renderFindingCards(findings) + "</details>"
         }
         let writes = self.readiness.cells.html
         let problem = self.problem.map {
@@ -96,10 +96,10 @@ extension Report {
             <p><code>atoll explore -- \(Escape.xml(self.command.shellLine))</code></p>
             <p>\(Escape.xml(self.coverage?.text ?? ""))</p>
             \(problem.map { "<pre>\($0.joined(separator: "\n"))</pre>" } ?? "")
-            \(cards(self.findings))
+            \(renderFindingCards(self.findings))
             \(self.readiness.isEmpty ? "" : "<h2>What each write has survived</h2>" + writes)
-            \(folded("Accepted findings", self.accepted))
-            \(folded("Notes, which do not fail the run", self.notes))
+            \(renderCollapsedSection("Accepted findings", self.accepted))
+            \(renderCollapsedSection("Notes, which do not fail the run", self.notes))
             \(untried.isEmpty ? "" : "<h2>Not tried</h2>")
             <ul>\(untried.map { "<li>\(Escape.xml($0))</li>" }.joined())</ul>
             </html>

@@ -27,7 +27,7 @@ extension Finding {
         }
         if self.tests.count > 1 {
             let others = self.tests.dropFirst().map { Escape.terminal($0, max: 200) }
-            lines.append("Also in: \(NameList.text(others, max: 3))")
+            lines.append("Also in: \(NameList.format(others, max: 3))")
         }
         if let rerun = self.rerun {
             lines.append("Select:  " + Escape.terminal(rerun.shellLine, max: 500))
@@ -50,11 +50,11 @@ extension Report {
         return "\(self.verdict.rawValue): "
             + (self.findings.isEmpty
                 ? self.accepted.isEmpty ? "no findings" : "no new findings"
-                : DisplayFormat.count(self.findings.count, "finding"))
+                : DisplayFormat.pluralize(self.findings.count, "finding"))
             + (losses > 0 ? " (\(losses) with data loss)" : "")
             + (self.trialsLeft > 0 ? " in \(self.trials) of " : " in ")
-            + DisplayFormat.count(self.trials + self.trialsLeft, "trial")
-            + (self.runner != nil ? " of \(DisplayFormat.count(self.tests, "test"))" : "")
+            + DisplayFormat.pluralize(self.trials + self.trialsLeft, "trial")
+            + (self.runner != nil ? " of \(DisplayFormat.pluralize(self.tests, "test"))" : "")
             + (self.accepted.isEmpty ? "" : ", \(self.accepted.count) accepted")
             + (self.isInterrupted ? ", interrupted after " : ", ")
             + "\((self.seconds * 10).rounded() / 10) s"
@@ -62,11 +62,11 @@ extension Report {
 
     var omissions: [String] {
         self.notTried.map {
-            Escape.terminal("\(DisplayFormat.count($0.count, $0.unit)) \($0.reason)", max: 300)
+            Escape.terminal("\(DisplayFormat.pluralize($0.count, $0.unit)) \($0.reason)", max: 300)
         }
     }
 
-    func text(_ style: TextStyle, page: String?) -> String {
+    func renderText(_ style: TextStyle, page: String?) -> String {
         var blocks = self.findings.map { finding in
             ([style.red("FAIL") + "  " + style.bold(finding.title), "  " + finding.location]
                 + finding.details.map { "  " + $0 }).joined(separator: "\n")
@@ -129,18 +129,18 @@ extension Report {
         let root =
             ClientEnvironment.current["GITHUB_WORKSPACE"].map { Files.resolvingSymlinks($0) + "/" }
             ?? here
-        func path(_ file: String) -> String {
+        func repositoryRelativePath(_ file: String) -> String {
             let whole = Files.resolvingSymlinks(file.hasPrefix("/") ? file : here + file)
             return whole.hasPrefix(root) ? String(whole.dropFirst(root.count)) : file
         }
         return self.findings
             .map { finding in
-                let place = finding.file.map(path).map {
-                    "file=\(Escape.annotation($0, isProperty: true)),line=\(finding.line ?? 1),"
+                let place = finding.file.map(repositoryRelativePath).map {
+                    "file=\(Escape.gitHubAnnotation($0, isProperty: true)),line=\(finding.line ?? 1),"
                 }
                 let message = ([finding.location] + finding.details).joined(separator: "\n")
-                let title = Escape.annotation(finding.title, isProperty: true)
-                return "::error \(place ?? "")title=\(title)::\(Escape.annotation(message))\n"
+                let title = Escape.gitHubAnnotation(finding.title, isProperty: true)
+                return "::error \(place ?? "")title=\(title)::\(Escape.gitHubAnnotation(message))\n"
             }
             .joined()
     }

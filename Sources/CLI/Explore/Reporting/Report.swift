@@ -65,19 +65,19 @@ struct Report: Codable, Sendable {
         [.pass: ExitCode.success, .fail: ExitCode.failed][self.verdict] ?? ExitCode.inconclusive
     }
 
-    func fails(_ finding: Finding) -> Bool { self.failOn.contains(finding.class) }
+    func countsAsFailure(_ finding: Finding) -> Bool { self.failOn.contains(finding.class) }
 
     /// The finding that the report shows for this one's group; nil if the group is new.
     func representative(of finding: Finding, accepting accepted: Set<String>) -> Finding? {
         let group = finding.group
-        return self[keyPath: self.list(for: finding, accepted)].first { $0.group == group }
+        return self[keyPath: self.findingListKeyPath(for: finding, accepted: accepted)].first { $0.group == group }
     }
 
     /// Adds a finding or note, or merges it into its group.
     ///
     /// An accepted finding never merges with a new one, which it would hide.
-    mutating func add(_ finding: Finding, accepting accepted: Set<String>) {
-        let list = self.list(for: finding, accepted)
+    mutating func addFinding(_ finding: Finding, accepting accepted: Set<String>) {
+        let list = self.findingListKeyPath(for: finding, accepted: accepted)
         guard let index = self[keyPath: list].firstIndex(where: { $0.group == finding.group })
         else { return self[keyPath: list].append(finding) }
         var other = finding
@@ -85,13 +85,13 @@ struct Report: Codable, Sendable {
         self[keyPath: list][index].merge(other)
     }
 
-    private func list(for finding: Finding, _ accepted: Set<String>) -> WritableKeyPath<
+    private func findingListKeyPath(for finding: Finding, accepted: Set<String>) -> WritableKeyPath<
         Report, [Finding]
     > {
-        !self.fails(finding) ? \.notes : finding.isAccepted(by: accepted) ? \.accepted : \.findings
+        !self.countsAsFailure(finding) ? \.notes : finding.isAccepted(by: accepted) ? \.accepted : \.findings
     }
 
-    mutating func skip(_ count: Int, _ unit: String, _ reason: String) {
+    mutating func recordSkipped(_ count: Int, unit: String, reason: String) {
         guard count > 0 else { return }
         if let index = self.notTried.firstIndex(where: { $0.unit == unit && $0.reason == reason }) {
             self.notTried[index].count += count
@@ -101,8 +101,8 @@ struct Report: Codable, Sendable {
     }
 
     /// Ranks data loss first, and merges into it what it implies at the same call site.
-    mutating func finish(seconds: Double) {
-        func rank(_ one: Finding) -> (Int, String, Int, String) {
+    mutating func finalizeFindings(seconds: Double) {
+        func sortKey(_ one: Finding) -> (Int, String, Int, String) {
             (
                 FindingClass.allCases.firstIndex(of: one.class) ?? 0, one.file ?? "", one.line ?? 0,
                 one.group
@@ -110,7 +110,7 @@ struct Report: Codable, Sendable {
         }
         for list in [\.findings, \.accepted, \.notes] as [WritableKeyPath<Report, [Finding]>] {
             var ranked: [Finding] = []
-            for finding in self[keyPath: list].sorted(by: { rank($0) < rank($1) }) {
+            for finding in self[keyPath: list].sorted(by: { sortKey($0) < sortKey($1) }) {
                 let loss = ranked.firstIndex { $0.class == .dataLoss && $0.cause == finding.cause }
                 if let loss { ranked[loss].merge(finding) } else { ranked.append(finding) }
             }
@@ -133,10 +133,10 @@ struct Report: Codable, Sendable {
             )
         }
         self.seconds = seconds
-        self.decide()
+        self.updateVerdict()
     }
 
-    mutating func decide() {
+    mutating func updateVerdict() {
         let isCutShort = self.isInterrupted || self.coverage?.isComplete == false
         self.verdict =
             !self.findings.isEmpty

@@ -5,7 +5,7 @@ import EventLoop
 import JSON
 import Primitives
 
-/// What an unfinished exploration has done, so that the next one can continue.
+/// The progress of an unfinished exploration, from which the next one continues.
 struct SavedProgress: Codable, Sendable {
     var covered: [Goal] = []
     var finishedTests: [String] = []
@@ -48,16 +48,16 @@ struct ProgressFile {
             Files.currentDirectory, options.emulator?.rawValue ?? "",
             "\(options.isStrong) \(options.isWholeCommand) \(options.includesTestCode)",
             "\(options.shard)",
-            "\(options.isExplicit) \(options.assumesGlobalTables) \(Files.size(AtollBinary.ownPath))",
+            "\(options.hasExplicitEffects) \(options.assumesGlobalTables) \(Files.size(AtollBinary.ownPath))",
         ]
-        settings += options.runner.words + options.tests.sorted()
+        settings += options.runner.arguments + options.tests.sorted()
         let words =
             options.command + options.effects.map(\.name) + options.failingClasses.map(\.rawValue)
             + settings + options.accepted.sorted()
         self.path =
             "\(folder)/progress-\(String(XXHash64.hash(Array(words.shellLine.utf8)), radix: 16))"
-        self.sources = Self.sourceFiles().map { files in
-            let lines = (files + options.command).map { "\($0) \(Self.hash(of: $0))" }
+        self.sources = Self.listSourceFiles().map { files in
+            let lines = (files + options.command).map { "\($0) \(Self.hashFile(at: $0))" }
             return XXHash64.hash(Array(lines.joined().utf8))
         }
     }
@@ -67,21 +67,21 @@ struct ProgressFile {
         guard Files.size(self.path) <= Self.fileBytesMax,
             let contents: Contents = try? JSONValue(parsing: Files.read(self.path)).decoded(),
             contents.sources == self.sources,
-            contents.otherFiles.allSatisfy({ Self.hash(of: $0.key) == $0.value })
+            contents.otherFiles.allSatisfy({ Self.hashFile(at: $0.key) == $0.value })
         else { return nil }
         self.otherFiles = contents.otherFiles
         return contents.progress
     }
 
     /// Notes the files of a run's call sites, which may be outside the working directory.
-    mutating func watchFiles(of run: Run) {
-        for frame in run.exchanges.flatMap({ $0.site?.frames ?? [] })
+    mutating func recordSourceHashes(of run: Run) {
+        for frame in run.requests.flatMap({ $0.site?.frames ?? [] })
         where self.otherFiles[frame.file] == nil {
-            self.otherFiles[frame.file] = Self.hash(of: frame.file)
+            self.otherFiles[frame.file] = Self.hashFile(at: frame.file)
         }
     }
 
-    /// Returns whether a later run can continue.
+    /// Saves the progress, and returns whether a later run can continue from it.
     @discardableResult func save(_ progress: SavedProgress) -> Bool {
         guard let sources = self.sources else { return false }
         let contents = Contents(sources: sources, otherFiles: self.otherFiles, progress: progress)
@@ -90,7 +90,7 @@ struct ProgressFile {
 
     func remove() { try? Files.remove(self.path) }
 
-    private static func hash(of path: String) -> UInt64 {
+    private static func hashFile(at path: String) -> UInt64 {
         let size = Files.isDirectory(path) ? 0 : Files.size(path)
         guard size <= self.fileBytesMax else {
             return UInt64(truncatingIfNeeded: Files.modificationTime(path))
@@ -98,10 +98,10 @@ struct ProgressFile {
         return size > 0 ? XXHash64.hash((try? Files.read(path)) ?? []) : 0
     }
 
-    private static func sourceFiles() -> [String]? {
+    private static func listSourceFiles() -> [String]? {
         var (folders, files, entryCount) = (["."], [String](), 0)
         while let folder = folders.popLast() {
-            for name in Files.names(in: folder) where !name.hasPrefix(".") {
+            for name in Files.entryNames(in: folder) where !name.hasPrefix(".") {
                 entryCount += 1
                 guard entryCount <= self.entriesMax else { return nil }
                 let path = "\(folder)/\(name)"

@@ -11,7 +11,7 @@ struct RunnerOptions: Codable, Sendable {
     var listCommand: String?
 
     /// The same options for another command line.
-    var words: [String] {
+    var arguments: [String] {
         (self.adapter.map { ["--adapter", $0] } ?? []) + (self.runsFiles ? ["--unit", "file"] : [])
             + (self.listCommand.map { ["--list-tests", $0] } ?? [])
     }
@@ -27,10 +27,10 @@ struct RunnerOptions: Codable, Sendable {
     }
 
     /// Throws unless the command takes a listed test's name as text.
-    func check(_ command: [String]) throws(UsageError) {
+    func checkPlaceholderUse(in command: [String]) throws(UsageError) {
         guard self.listCommand != nil, command.count > 2, command[0].hasSuffix("sh"),
             command[1].hasPrefix("-"),
-            command[2].contains(CommandPairRunner.placeholder)
+            command[2].contains(CustomCommandTestRunner.placeholder)
         else { return }
         throw UsageError(
             "{} in a shell script would run a test's name as code",

@@ -9,7 +9,7 @@ import UserText
     private let loop: EventLoop
     private let log: String
     private var process: ChildProcess?
-    private var events: [RunnerEvent] = []
+    private var events: [TestRunnerEvent] = []
     private var onEvent: (() -> Void)?
 
     init(log: String, on loop: EventLoop) { (self.log, self.loop) = (log, loop) }
@@ -20,7 +20,7 @@ import UserText
     var isIdle: Bool {
         var pids = self.process.map { ["\($0.pid)"] } ?? []
         while let pid = pids.popLast() {
-            for thread in Files.names(in: "/proc/\(pid)/task") {
+            for thread in Files.entryNames(in: "/proc/\(pid)/task") {
                 let folder = "/proc/\(pid)/task/\(thread)"
                 let status = ((try? Files.read(folder + "/stat")) ?? []).split(
                     separator: UInt8(ascii: ")")
@@ -35,26 +35,26 @@ import UserText
     }
 
     /// The end of what the command has printed.
-    var output: String { String(decoding: Files.tail(self.log, limit: 256 << 10), as: UTF8.self) }
+    var output: String { String(decoding: Files.readTail(self.log, limit: 256 << 10), as: UTF8.self) }
 
     func start(
-        _ words: [String],
+        _ arguments: [String],
         _ environment: ClientEnvironment,
         onExit: @escaping @MainLoop () -> Void = {}
     ) throws(ClusterError) {
         let output = open(self.log, O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0o600)
         let input = open("/dev/null", O_RDONLY | O_CLOEXEC)
         defer { for file in [input, output] { close(file) } }
-        var command = ChildProcess.Command(words[0], Array(words.dropFirst()), output: output)
+        var command = ChildProcess.Command(arguments[0], Array(arguments.dropFirst()), output: output)
         (command.environment, command.input) = (environment.lines, input)
-        command.endWithParent(signal: "KILL")
+        command.terminateWithParent(signal: "KILL")
         self.events = []
         do throws(LoopError) {
             self.process = try self.loop.spawn(command) { status, signal in
                 // The command leads a process group, in which it may have left children.
                 if let pid = self.process.take()?.pid { _ = kill(-pid, SIGKILL) }
                 onExit()
-                self.post(.exited(status: signal == 0 ? Int32(status) : 128 + signal))
+                self.postEvent(.exited(status: signal == 0 ? Int32(status) : 128 + signal))
             }
         } catch {
             throw ClusterError(error)
@@ -69,9 +69,9 @@ import UserText
         while self.isRunning { _ = await self.nextEvent(timeout: 1_000_000_000) }
     }
 
-    func nextEvent(timeout: UInt64) async -> RunnerEvent {
+    func nextEvent(timeout: UInt64) async -> TestRunnerEvent {
         if self.events.isEmpty {
-            let timer = self.loop.timer(afterNanoseconds: timeout) { self.post(.timedOut) }
+            let timer = self.loop.startTimer(afterNanoseconds: timeout) { self.postEvent(.timedOut) }
             await withCheckedContinuation { continuation in self.onEvent = { continuation.resume() }
             }
             timer.cancel()
@@ -79,7 +79,7 @@ import UserText
         return self.events.removeFirst()
     }
 
-    func post(_ event: RunnerEvent) {
+    func postEvent(_ event: TestRunnerEvent) {
         self.events.append(event)
         self.onEvent.take()?()
     }

@@ -9,14 +9,14 @@ import Topology
     /// Whether it can take an order without another start.
     var isReady: Bool { get }
 
-    /// The next event is ``RunnerEvent/collected(_:)``, unless the command cannot list its tests.
+    /// Starts the command; the next event is `collected`, unless the command cannot list its tests.
     func start(_ environment: ClientEnvironment) throws(ClusterError)
-    func send(_ order: RunnerOrder) throws(ClusterError)
-    func nextEvent(timeout: UInt64) async -> RunnerEvent
+    func sendCommand(_ order: RunnerOrder) throws(ClusterError)
+    func nextEvent(timeout: UInt64) async -> TestRunnerEvent
     func stop() async
 }
 
-enum RunnerEvent: Sendable {
+enum TestRunnerEvent: Sendable {
     case collected(TestList)
     /// The test waits before its first request of the program, and can be forked.
     case paused
@@ -39,7 +39,7 @@ struct TestList: Sendable {
     var followsOtherTests = false
 }
 
-/// What a runner is to do next; an empty order resumes a paused test, or else ends the runner.
+/// The next command for a runner; an empty one resumes a paused test, or else ends the runner.
 struct RunnerOrder: Codable, Sendable {
     var test: String?
     /// Pauses the test at the first request from code of this level, if forking is safe there.

@@ -11,24 +11,24 @@ struct ProxyRequest: Sendable {
     let message: HTTPRequest
     let parser: RequestParser
 
-    var path: String { self.text(self.message.path) }
-    var signedRegion: String { self.text(self.message.credentialRegion) }
+    var path: String { self.decodeString(in: self.message.path) }
+    var signedRegion: String { self.decodeString(in: self.message.credentialRegion) }
     var body: [UInt8] { Array(self.parser.bytes[self.message.body]) }
 
     /// The name of the operation, if the request is for DynamoDB or its streams.
     var operation: String? {
-        let target = self.text(self.message.operation)
+        let target = self.decodeString(in: self.message.operation)
         return target.hasPrefix("DynamoDB")
             ? target.split(separator: ".").last.map(String.init) : nil
     }
 
     /// The call site that an adapter has attached.
     var site: CallSite? {
-        self.header("x-atoll-call-site").flatMap { try? JSONValue(parsing: $0).decoded() }
+        self.header(named: "x-atoll-call-site").flatMap { try? JSONValue(parsing: $0).decoded() }
     }
 
     /// The value of the header with this lowercase name.
-    func header(_ name: String) -> [UInt8]? {
+    func header(named name: String) -> [UInt8]? {
         let prefix = Array((name + ":").utf8)
         return self.parser.bytes.withUnsafeBytes { bytes in
             guard let base = bytes.baseAddress else { return nil }
@@ -53,21 +53,21 @@ struct ProxyRequest: Sendable {
     }
 
     /// The bytes to forward, asking for an uncompressed response; another body goes unsigned.
-    func forwarded(query: String?, body: JSONValue?) -> [UInt8] {
+    func encodeForForwarding(query: String?, body: JSONValue?) -> [UInt8] {
         if let body, let operation = self.operation {
             var builder = HTTPRequestBuilder.dynamoDB(operation, host: "127.0.0.1")
             if let query { builder.target = "/?" + query }
-            return builder.bytes(body: body.serialized())
+            return builder.serialize(body: body.serialized())
         }
         var bytes: [UInt8] = []
-        self.parser.appendRelayed(self.message, to: &bytes)
+        self.parser.appendProxiedRequest(self.message, to: &bytes)
         let end = bytes.count - self.message.body.count - 2
         bytes.insert(contentsOf: "Accept-Encoding: identity\r\n".utf8, at: end)
         guard let query, let lineEnd = bytes.firstIndex(of: 0x0D) else { return bytes }
         return Array("POST /?\(query) HTTP/1.1".utf8) + bytes[lineEnd...]
     }
 
-    private func text(_ range: Range<Int>) -> String {
+    private func decodeString(in range: Range<Int>) -> String {
         String(decoding: self.parser.bytes[range], as: UTF8.self)
     }
 }
@@ -94,7 +94,7 @@ struct ProxyResponse: Sendable {
     init(_ received: ReceivedResponse, keepsAlive: Bool) {
         (self.status, self.body) = (received.status, Array(received.body))
         var bytes: [UInt8] = []
-        received.parser.appendRelayed(received.message, keepsAlive: keepsAlive, to: &bytes)
+        received.parser.appendProxiedResponse(received.message, keepsAlive: keepsAlive, to: &bytes)
         self.relayed = bytes
         self.isFaulted = (Array(received.headers) + [0]).withUnsafeBytes {
             strstr($0.assumingMemoryBound(to: CChar.self).baseAddress!, "x-atoll-fault:") != nil
@@ -124,7 +124,7 @@ struct ProxyResponse: Sendable {
             guard self.connectionCount < Self.connectionsMax else { return tcp.abort() }
             self.connectionCount += 1
             let connection = Connection(tcp, of: self)
-            tcp.onRead = { connection.received($0) }
+            tcp.onRead = { connection.handleReceivedBytes($0) }
             tcp.onClose = { _ in self.connectionCount -= 1 }
         }
     }
@@ -141,28 +141,28 @@ struct ProxyResponse: Sendable {
             (self.tcp, self.server) = (tcp, server)
         }
 
-        func received(_ bytes: UnsafeRawBufferPointer) {
+        func handleReceivedBytes(_ bytes: UnsafeRawBufferPointer) {
             self.parser.append(bytes)
             // A client that sends ahead waits until its current request is done.
-            if self.isBusy { self.tcp.pauseReading() } else { self.advance() }
+            if self.isBusy { self.tcp.pauseReading() } else { self.processNextRequest() }
         }
 
-        private func advance() {
+        private func processNextRequest() {
             do throws(HTTPError) {
                 guard let message = try self.parser.next() else {
-                    guard self.parser.takeContinue() else { return }
-                    return self.tcp.append { ResponseWriter.appendContinue(to: &$0) }
+                    guard self.parser.takePending100Continue() else { return }
+                    return self.tcp.appendOutput { ResponseWriter.append100Continue(to: &$0) }
                 }
                 self.isBusy = true
                 let request = ProxyRequest(message: message, parser: self.parser)
-                MainLoop.start { await self.serve(request) }
+                MainLoop.startTask { await self.serveRequest(request) }
             } catch {
-                self.tcp.append { self.server.writer.append(error, to: &$0) }
+                self.tcp.appendOutput { self.server.writer.appendErrorResponse(error, to: &$0) }
                 self.tcp.closeGracefully()
             }
         }
 
-        private func serve(_ request: ProxyRequest) async {
+        private func serveRequest(_ request: ProxyRequest) async {
             guard let response = await self.server.handler(request), response.status != 0 else {
                 return self.tcp.abort()
             }
@@ -171,13 +171,13 @@ struct ProxyResponse: Sendable {
             } else {
                 let keepsAlive = request.message.keepsAlive
                 let head = ResponseHead(status: response.status, keepsAlive: keepsAlive)
-                self.tcp.append { self.server.writer.append(head, body: response.body, to: &$0) }
+                self.tcp.appendOutput { self.server.writer.appendResponse(head, body: response.body, to: &$0) }
             }
             self.tcp.flush()
             guard request.message.keepsAlive else { return self.tcp.closeGracefully() }
             self.isBusy = false
             self.tcp.resumeReading()
-            self.advance()
+            self.processNextRequest()
         }
     }
 }

@@ -14,14 +14,14 @@ struct RequestRecorder {
         var isGlobal: Bool
     }
 
-    private static let exchangesMax = 5_000
+    private static let requestsMax = 5_000
     private static let imageBytesMax = 32 << 20
     /// Further reads of a call site are not recorded, so that a loop leaves room for other sites.
     private static let readsPerSiteMax = 200
 
     var run = Run()
     var phase = Phase.call
-    var tables: [ClusterTables.Name: Table] = [:]
+    var tables: [TestTableManager.RegionalTableName: Table] = [:]
     var streamTable: String?
     /// The latest call that began with a request on a table, which carried its arguments.
     var openingSite: CallSite?
@@ -34,16 +34,16 @@ struct RequestRecorder {
     /// Gives a table the number that its name had in the baseline, or else the lowest free one.
     ///
     /// Requests then keep their IDs if tests are shuffled, and also if table names are generated.
-    mutating func add(
-        _ name: ClusterTables.Name,
-        _ description: JSONValue,
+    mutating func registerTable(
+        _ name: TestTableManager.RegionalTableName,
+        description: JSONValue,
         isGlobal: Bool,
-        usualNames: [Int: String]
+        baselineNames: [Int: String]
     ) {
-        let free = (0...usualNames.count + self.run.tableNames.count).filter {
+        let free = (0...baselineNames.count + self.run.tableNames.count).filter {
             self.run.tableNames[$0] == nil
         }
-        let number = free.first { usualNames[$0] == name.table } ?? free[0]
+        let number = free.first { baselineNames[$0] == name.table } ?? free[0]
         self.run.tableNames[number] = name.table
         self.tables[name] = Table(
             number: number,
@@ -54,28 +54,28 @@ struct RequestRecorder {
     }
 
     /// Returns whether there is room to record a request.
-    mutating func admits(_ exchange: Exchange, isTarget: Bool) -> Bool {
+    mutating func shouldRecord(_ exchange: InterceptedRequest, isTarget: Bool) -> Bool {
         if !exchange.request.isWrite, !isTarget, exchange.firstAttempt == nil {
             // The counts start again after a fault, since the judge needs the reads that follow it.
             let site =
-                "\(exchange.place) \(exchange.id.shape) \(self.run.hits.count)"
+                "\(exchange.siteLabel) \(exchange.id.shape) \(self.run.appliedInjections.count)"
                 + " \(exchange.phase.rawValue) \(exchange.site?.statement ?? 0)"
             self.readCounts[site, default: 0] += 1
             if self.readCounts[site, default: 0] > Self.readsPerSiteMax { return false }
         }
-        if self.run.exchanges.count >= Self.exchangesMax || self.imageBytes > Self.imageBytesMax {
+        if self.run.requests.count >= Self.requestsMax || self.imageBytes > Self.imageBytesMax {
             self.run.isTruncated = self.run.isTruncated || self.phase != .teardown
             return false
         }
         return true
     }
 
-    mutating func identify(
+    mutating func identifyRequest(
         _ request: ProxyRequest,
-        _ summary: RequestSummary,
-        _ body: JSONValue,
+        summary: RequestSummary,
+        body: JSONValue,
         home: String
-    ) -> Exchange {
+    ) -> InterceptedRequest {
         let tables = summary.parts.map { self.tables[.init(region: home, table: $0.table)] }
         let shapes = zip(summary.parts, tables).map { part, table in
             [
@@ -85,7 +85,7 @@ struct RequestRecorder {
             .compactMap { $0 }.joined(separator: " ")
         }
         let shape = Set(shapes).sorted().joined(separator: "; ")
-        var exchange = Exchange(
+        var exchange = InterceptedRequest(
             id: RequestID(operation: summary.operation, shape: shape, occurrence: 0),
             request: summary,
             digest: XXHash64.hash(Array(summary.operation.utf8) + request.body),
@@ -94,12 +94,12 @@ struct RequestRecorder {
             region: home
         )
         exchange.items = zip(summary.parts, tables).map { part, table in
-            guard let table, part.index == nil, let key = part.attributes.key(table.keyNames)
+            guard let table, part.index == nil, let key = part.attributes.extractKey(names: table.keyNames)
             else { return nil }
-            return Exchange.Item(id: ItemID(table: table.number, key: key.serialized()), key: key)
+            return InterceptedRequest.Item(id: ItemID(table: table.number, key: key.serialized()), key: key)
         }
         exchange.readsGlobalIndex = zip(summary.parts, tables).contains { part, table in
-            let locals = table?.description.list("LocalSecondaryIndexes") ?? []
+            let locals = table?.description.arrayMember("LocalSecondaryIndexes") ?? []
             return part.index != nil && !locals.contains { $0["IndexName"]?.string == part.index }
         }
         exchange.isOfGlobalTable = tables.contains { $0?.isGlobal == true }
@@ -108,7 +108,7 @@ struct RequestRecorder {
             exchange.site?.arguments = opening.arguments
         }
         if summary.isWrite { exchange.body = body }
-        exchange.invocation = request.header("amz-sdk-invocation-id")
+        exchange.invocation = request.header(named: "amz-sdk-invocation-id")
         (exchange.limit, exchange.hasToken) = (
             body["Limit"]?.int, body["ClientRequestToken"] != nil
         )
@@ -119,9 +119,9 @@ struct RequestRecorder {
         exchange.startCursor = (body["NextToken"] ?? body["ExclusiveStartKey"])?.cursorValues
         if summary.parts.isEmpty { exchange.streamTable = self.streamTable }
         if let first = self.awaitedRetries.removeValue(forKey: exchange.digest),
-            exchange.isInCall(of: self.run.exchanges[first])
+            exchange.isInSameCall(as: self.run.requests[first])
         {
-            (exchange.id, exchange.firstAttempt) = (self.run.exchanges[first].id, first)
+            (exchange.id, exchange.firstAttempt) = (self.run.requests[first].id, first)
         } else {
             exchange.id.occurrence = self.occurrences[exchange.kind, default: 0]
             self.occurrences[exchange.kind] = exchange.id.occurrence + 1
@@ -130,9 +130,9 @@ struct RequestRecorder {
     }
 }
 
-extension Exchange {
-    /// Enters the error, the size and the unprocessed items of the client's response.
-    mutating func record(_ response: ProxyResponse?) {
+extension InterceptedRequest {
+    /// Records the error, the size and the unprocessed items of the client's response.
+    mutating func recordResponse(_ response: ProxyResponse?) {
         let json = response?.json ?? .null
         self.error = response?.status == 200 ? nil : json.errorName ?? "no response"
         self.endCursor = (json["NextToken"] ?? json["LastEvaluatedKey"])?.cursorValues
@@ -148,7 +148,7 @@ extension Exchange {
         for case (let part, let item?) in zip(self.request.parts, self.items) {
             let keyNames = (item.key.members ?? []).map(\.name)
             if left.contains(where: {
-                $0.table == part.table && $0.attributes.key(keyNames) == item.key
+                $0.table == part.table && $0.attributes.extractKey(names: keyNames) == item.key
             }) {
                 self.unprocessed.append(item.id)
             }
@@ -157,7 +157,8 @@ extension Exchange {
 }
 
 extension String {
-    /// The same for all orders of an expression's clauses, which a client may take from a map.
+    /// An expression's terms in sorted order, since a client may order its clauses differently each
+    /// time.
     var sortedTerms: String { self.split { " ,;".contains($0) }.sorted().joined(separator: " ") }
 }
 

@@ -7,7 +7,7 @@ import Glibc
     /// Returns the completions of a line's last word.
     var complete: (_ line: String, _ word: String) -> [String] = { _, _ in [] }
 
-    fileprivate typealias Matches = UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>
+    fileprivate typealias CompletionArray = UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>
 
     private let historyFile: String
     private static let historyMax: Int32 = 1_000
@@ -24,9 +24,9 @@ import Glibc
         read_history(historyFile)
         atoll_complete_with(
             { _, start, end in
-                nonisolated(unsafe) var matches: LineEditor.Matches?
+                nonisolated(unsafe) var matches: LineEditor.CompletionArray?
                 MainActor.assumeIsolated {
-                    matches = LineEditor.matches(from: Int(start), to: Int(end))
+                    matches = LineEditor.completionMatches(from: Int(start), to: Int(end))
                 }
                 return matches
             },
@@ -42,14 +42,14 @@ import Glibc
         case end
     }
 
-    func read(_ prompt: String) -> Input {
+    func readInput(prompt: String) -> Input {
         Self.current = self
-        Interrupt.reset()
+        InterruptSignal.reset()
         defer { Self.current = nil }
-        guard let line = readline(prompt) else { return Interrupt.wasReceived ? .dropped : .end }
+        guard let line = readline(prompt) else { return InterruptSignal.wasReceived ? .dropped : .end }
         defer { free(line) }
         // Clear any Ctrl-C that interrupted a completion.
-        Interrupt.reset()
+        InterruptSignal.reset()
         return .line(String(cString: line))
     }
 
@@ -64,7 +64,7 @@ import Glibc
     }
 
     /// Returns the common prefix followed by the matches, as libedit expects.
-    private static func matches(from start: Int, to end: Int) -> Matches? {
+    private static func completionMatches(from start: Int, to end: Int) -> CompletionArray? {
         atoll_completion_is_over()
         guard let editor = self.current, let line = atoll_line().map({ String(cString: $0) }) else {
             return nil
@@ -78,14 +78,14 @@ import Glibc
             String(decoding: bytes[..<begin], as: UTF8.self),
             String(decoding: bytes[begin...], as: UTF8.self)
         )
-        .filter { $0.hasPrefix(kept) && CellText.sanitizedLine($0) == $0 }
+        .filter { $0.hasPrefix(kept) && TerminalText.sanitizedLine($0) == $0 }
         .map { String($0.dropFirst(kept.count)) }
         // Append a space after a unique match, unless it opens a function call.
         atoll_append(words.count == 1 && words[0].last != "(" ? 0x20 : 0)
         guard var common = words.first else { return nil }
         for word in words { common = common.commonPrefix(with: word) }
         let all = [words.count == 1 ? words[0] : common.isEmpty ? typed : common] + words
-        let matches = Matches.allocate(capacity: all.count + 1)
+        let matches = CompletionArray.allocate(capacity: all.count + 1)
         for (index, word) in all.enumerated() { matches[index] = strdup(word) }
         matches[all.count] = nil
         return matches

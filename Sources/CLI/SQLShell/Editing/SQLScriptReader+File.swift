@@ -22,7 +22,7 @@ extension SQLScriptReader {
                     path,
                     at: TextPosition(offset: offset, in: start),
                     "not valid UTF-8",
-                    hint: TextEncoding.hint(for: path, hasOption: true)
+                    hint: TextEncoding.conversionHint(for: path, hasOption: true)
                 )
             }
             self.init(start, rest: isComplete ? nil : .file(stream))

@@ -29,7 +29,7 @@ struct SQLScriptReader {
     mutating func next() throws(ClusterError) -> String? {
         while true {
             if self.offset == 0, self.text.starts(with: Self.byteOrderMark) { self.offset = 3 }
-            guard let start = StatementText.start(in: self.text, from: self.offset) else {
+            guard let start = StatementText.findStatementStart(in: self.text, from: self.offset) else {
                 // A comment may go on until its line ends.
                 let line = self.text[self.offset...].lastIndex { $0 == 0x0A || $0 == 0x0D }
                 self.offset = line ?? self.offset
@@ -38,7 +38,7 @@ struct SQLScriptReader {
                 continue
             }
             self.offset = start
-            let (range, isComplete) = self.step(from: start)
+            let (range, isComplete) = self.findStatementRange(from: start)
             if !isComplete { try self.checkLength(range.count) }
             if !isComplete, self.rest != nil {
                 // More of the statement may follow; at the end of input it is parsed once more.
@@ -64,9 +64,9 @@ struct SQLScriptReader {
         )
     }
 
-    private func step(from start: Int) -> (range: Range<Int>, isWhole: Bool) {
+    private func findStatementRange(from start: Int) -> (range: Range<Int>, isWhole: Bool) {
         guard self.text[start] == UInt8(ascii: "\\") else {
-            let piece = StatementText.extent(of: self.text, from: start)
+            let piece = StatementText.findStatementSpan(in: self.text, from: start)
             return (piece.range, piece.isEnded)
         }
         let end = self.text[start...].firstIndex { $0 == 0x0A || $0 == 0x0D }

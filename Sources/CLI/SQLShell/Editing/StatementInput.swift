@@ -5,21 +5,21 @@ enum StatementInput {
     private static let verbs = ["SELECT", "INSERT", "UPDATE", "DELETE"]
 
     /// The first word, in capitals.
-    static func verb(_ text: String) -> String {
+    static func leadingKeyword(_ text: String) -> String {
         text.trimmed.prefix(while: \.isLetter).uppercased()
     }
 
-    static func isStatement(_ text: String) -> Bool { self.verbs.contains(self.verb(text)) }
+    static func isStatement(_ text: String) -> Bool { self.verbs.contains(self.leadingKeyword(text)) }
 
     /// Parses a statement, or returns nil if it is invalid.
-    static func parsed(_ text: String) -> Statement? { try? Statement(parsing: Array(text.utf8)) }
+    static func parseStatement(_ text: String) -> Statement? { try? Statement(parsing: Array(text.utf8)) }
 
     /// Returns the text's last statement if no semicolon ends it yet.
-    static func unterminatedStatement(of text: String) -> StatementText.Extent? {
+    static func unterminatedStatement(of text: String) -> StatementText.StatementSpan? {
         let bytes = Array(text.utf8)
         var offset = 0
-        while let start = StatementText.start(in: bytes, from: offset) {
-            let piece = StatementText.extent(of: bytes, from: start)
+        while let start = StatementText.findStatementStart(in: bytes, from: offset) {
+            let piece = StatementText.findStatementSpan(in: bytes, from: start)
             guard piece.isEnded else { return piece }
             offset = piece.range.upperBound + 1
         }
@@ -35,7 +35,7 @@ enum StatementInput {
         guard found.line <= lines.count else { return "" }
         let carets = String(repeating: "^", count: max(1, found.length))
         // The text may come from an untrusted file.
-        let line = ItemText.replacingControls(lines[found.line - 1])
+        let line = ShellItemFormatter.replacingControlCharacters(lines[found.line - 1])
         return "\(line)\n\(String(repeating: " ", count: found.column - 1))\(carets)\n"
     }
 }

@@ -59,7 +59,7 @@ struct RegionComparison {
         _ endpoints: SQLRegionClient,
         _ tables: inout TableSchemaCache
     ) throws(ClusterError) {
-        let parsed = StatementInput.parsed(statement)
+        let parsed = StatementInput.parseStatement(statement)
         let table = parsed?.table ?? ""
         if case .select(let selection)? = parsed {
             self.showsAll = selection.list == nil && selection.source.index == nil
@@ -67,8 +67,8 @@ struct RegionComparison {
             self.showsAll = false
         }
         let regions = endpoints.regions
-        self.keys = tables.keys(of: table, endpoints)
-        let query: JSONValue = ["Statement": .string(Self.addingKeys(to: statement, self.keys))]
+        self.keys = tables.fetchKeyAttributes(of: table, using: endpoints)
+        let query: JSONValue = ["Statement": .string(Self.addingKeyColumns(to: statement, keys: self.keys))]
         let responses = try endpoints.send(
             regions.map { .init(region: $0, operation: "ExecuteStatement", body: query) }
         )
@@ -78,27 +78,27 @@ struct RegionComparison {
             case .success(let response):
                 RegionResult(
                     region: region,
-                    items: response.json.list("Items"),
+                    items: response.json.arrayMember("Items"),
                     elapsed: response.elapsed,
                     hasMore: response.json["NextToken"] != nil
                 )
             }
         }
         self.lags = RegionLags(of: table, endpoints.cluster)
-        self.rows = self.joinedRows()
-        try self.fetchItemStates(table, endpoints)
+        self.rows = self.joinResultsByKey()
+        try self.fetchItemStates(table: table, using: endpoints)
     }
 
     /// Adds the table's keys to a SELECT's list, so that items can be matched across regions.
-    private static func addingKeys(to text: String, _ keys: [String]) -> String {
-        guard case .select(let selection)? = StatementInput.parsed(text),
+    private static func addingKeyColumns(to text: String, keys: [String]) -> String {
+        guard case .select(let selection)? = StatementInput.parseStatement(text),
             selection.list != nil
         else { return text }
         let missing = keys.filter { !selection.attributes.contains(Array($0.utf8)) }
         guard !missing.isEmpty else { return text }
-        let names = missing.map(StatementText.quoted).joined(separator: ", ")
+        let names = missing.map(StatementText.quoteIdentifier).joined(separator: ", ")
         let longer = "SELECT \(names), \(text.dropFirst("SELECT".count))"
-        return StatementInput.parsed(longer) == nil ? text : longer
+        return StatementInput.parseStatement(longer) == nil ? text : longer
     }
 
     /// The error that all regions returned alike, as they do for an invalid statement.
@@ -111,13 +111,13 @@ struct RegionComparison {
     var hasAnyResult: Bool { self.results.contains { $0.rejection == nil } }
 
     /// The items of all regions, each once, in the order of the first region that has them.
-    private func joinedRows() -> [Row] {
+    private func joinResultsByKey() -> [Row] {
         var rows: [Row] = []
         var slots: [[UInt8]: Int] = [:]
         for (region, result) in self.results.enumerated() {
             for (position, item) in result.items.enumerated() {
                 let key = self.key(of: item)
-                let name = key.map(self.text) ?? "item \(position + 1)"
+                let name = key.map(self.formatKey) ?? "item \(position + 1)"
                 // Two keys may look alike.
                 let identity = key?.serialized() ?? Array(name.utf8)
                 let slot = slots[identity] ?? rows.count
@@ -144,26 +144,26 @@ struct RegionComparison {
         return members.isEmpty || members.count < self.keys.count ? nil : .object(members)
     }
 
-    private func text(_ key: JSONValue) -> String {
-        (key.members ?? []).map { "\(ItemText.name($0.name)) \(ItemText.line($0.value, .plain))" }
+    private func formatKey(_ key: JSONValue) -> String {
+        (key.members ?? []).map { "\(ShellItemFormatter.sanitizeName($0.name)) \(ShellItemFormatter.formatSingleLine($0.value, style: .plain))" }
             .joined(separator: ", ")
     }
 
     /// Whether a region's result shows either the item or its absence.
-    func isConclusive(_ region: Int, for row: Row) -> Bool {
+    func hasDefiniteResult(in region: Int, for row: Row) -> Bool {
         let result = self.results[region]
         return result.rejection == nil && (row.versions[region] != nil || !result.hasMore)
     }
 
     /// Whether all regions with a conclusive result returned the same item.
-    func isSame(_ row: Row) -> Bool {
-        let conclusive = self.results.indices.filter { self.isConclusive($0, for: row) }
+    func regionsAgree(on row: Row) -> Bool {
+        let conclusive = self.results.indices.filter { self.hasDefiniteResult(in: $0, for: row) }
         return conclusive.allSatisfy { Self.areEqual(row.versions[$0], row.versions[conclusive[0]]) }
     }
 
     /// Returns the region with the winning version, or nil if some region's state is unknown.
-    func newestRegion(_ row: Row) -> Int? {
-        let conclusive = self.results.indices.filter { self.isConclusive($0, for: row) }
+    func regionWithNewestVersion(of row: Row) -> Int? {
+        let conclusive = self.results.indices.filter { self.hasDefiniteResult(in: $0, for: row) }
         guard !conclusive.contains(where: { row.states[$0] == .unknown }) else { return nil }
         return conclusive.max {
             (row.states[$0].origin?.time ?? 0) < (row.states[$1].origin?.time ?? 0)
@@ -171,12 +171,12 @@ struct RegionComparison {
     }
 
     /// Whether a region holds the item but did not return it.
-    func isUnmatched(_ region: Int, _ row: Row) -> Bool {
+    func isFilteredOut(in region: Int, row: Row) -> Bool {
         if case .unmatched = row.states[region] { true } else { false }
     }
 
     /// Whether all regions with a known version hold the same one.
-    func isOneVersion(_ row: Row) -> Bool {
+    func versionsMatch(in row: Row) -> Bool {
         let origins = row.states.compactMap(\.origin)
         return origins.allSatisfy { $0 == origins[0] }
     }
@@ -184,28 +184,28 @@ struct RegionComparison {
     /// Compares values regardless of the order of attributes and set members.
     static func areEqual(_ one: JSONValue?, _ other: JSONValue?) -> Bool {
         // Compare bytes, because Swift treats canonically equivalent strings as equal.
-        self.sorted(one)?.serialized() == self.sorted(other)?.serialized()
+        self.canonicalized(one)?.serialized() == self.canonicalized(other)?.serialized()
     }
 
-    private static func sorted(_ value: JSONValue?) -> JSONValue? {
+    private static func canonicalized(_ value: JSONValue?) -> JSONValue? {
         switch value {
         case .object(let members)?:
             if members.count == 1, let set = members.first, ["SS", "NS", "BS"].contains(set.name),
                 let elements = set.value.array
             {
-                let texts = elements.compactMap(\.string).sorted(by: self.isBefore)
+                let texts = elements.compactMap(\.string).sorted(by: self.precedesBytewise)
                 return .object([.init(set.name, .array(texts.map { .string($0) }))])
             }
             return .object(
-                members.sorted { self.isBefore($0.name, $1.name) }
-                    .map { .init($0.name, self.sorted($0.value) ?? .null) }
+                members.sorted { self.precedesBytewise($0.name, $1.name) }
+                    .map { .init($0.name, self.canonicalized($0.value) ?? .null) }
             )
-        case .array(let elements)?: return .array(elements.map { self.sorted($0) ?? .null })
+        case .array(let elements)?: return .array(elements.map { self.canonicalized($0) ?? .null })
         default: return value
         }
     }
 
-    private static func isBefore(_ one: String, _ other: String) -> Bool {
+    private static func precedesBytewise(_ one: String, _ other: String) -> Bool {
         one.utf8.lexicographicallyPrecedes(other.utf8)
     }
 
@@ -213,10 +213,10 @@ struct RegionComparison {
 
     /// Fetches from every region when and where its version of each item was written.
     private mutating func fetchItemStates(
-        _ table: String,
-        _ endpoints: SQLRegionClient
+        table: String,
+        using endpoints: SQLRegionClient
     ) throws(ClusterError) {
-        let differing = self.rows.indices.filter { !self.isSame(self.rows[$0]) }
+        let differing = self.rows.indices.filter { !self.regionsAgree(on: self.rows[$0]) }
         let wanted = (differing + self.rows.indices.filter { !differing.contains($0) })
             .prefix(Self.timestampLookupsMax)
         var requests: [SQLRegionClient.Request] = []
@@ -240,7 +240,7 @@ struct RegionComparison {
             self.rows[slot.row].states[slot.region] = self.itemState(
                 returned: self.rows[slot.row].versions[slot.region],
                 stored: found.json["Item"],
-                origin: endpoints.origin(ofTimestamp: found.timestamp)
+                origin: endpoints.parseTimestamp(found.timestamp)
             )
         }
     }

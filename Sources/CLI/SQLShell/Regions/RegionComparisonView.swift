@@ -13,13 +13,13 @@ struct RegionComparisonView {
     private static let differenceMarker = "≠ "
 
     var text: String {
-        let differing = self.comparison.rows.filter { !self.comparison.isSame($0) }
+        let differing = self.comparison.rows.filter { !self.comparison.regionsAgree(on: $0) }
         // Compare a single item in all regions; of several, only those that differ.
         let shown =
             self.comparison.rows.count == 1
             ? self.comparison.rows : Array(differing.prefix(self.shownMax))
-        return (shown.isEmpty ? self.commonItemsText : shown.map(self.itemTable).joined())
-            + self.regionsTable + self.summary(differing.count)
+        return (shown.isEmpty ? self.commonItemsText : shown.map(self.renderItemTable).joined())
+            + self.regionsTable + self.renderSummary(differing: differing.count)
     }
 
     /// The limit on differing items, which applies only on a terminal.
@@ -34,32 +34,32 @@ struct RegionComparisonView {
             keys: self.comparison.keys
         )
         let rest = items.count - Self.sameShownMax
-        return table.text(self.style) + (rest > 0 ? "and \(rest) more\n" : "") + "\n"
+        return table.render(style: self.style) + (rest > 0 ? "and \(rest) more\n" : "") + "\n"
     }
 
     // MARK: Items
 
-    private func itemTable(_ row: RegionComparison.Row) -> String {
+    private func renderItemTable(_ row: RegionComparison.Row) -> String {
         var table = ReportTable(headings: [row.name] + self.comparison.results.map(\.region))
         // Compare the other versions with the winning one.
-        let newest = self.comparison.isSame(row) ? nil : self.comparison.newestRegion(row)
-        for name in self.names(of: row) {
-            table.addRow([.plain(ItemText.name(name))] + self.values(name, of: row, newest))
+        let newest = self.comparison.regionsAgree(on: row) ? nil : self.comparison.regionWithNewestVersion(of: row)
+        for name in self.attributeNames(of: row) {
+            table.addRow([.plain(ShellItemFormatter.sanitizeName(name))] + self.makeValueCells(name, of: row, newest: newest))
         }
-        let cells = self.comparison.results.indices.map { self.originCells(row, $0, newest) }
+        let cells = self.comparison.results.indices.map { self.makeLastWriteCells(row, region: $0, newest: newest) }
         table.addRow([.dim("written")] + cells.map(\.time))
         table.addRow([.dim("in")] + cells.map(\.place))
         return table.rendered(self.style) + "\n"
     }
 
     /// Returns each region's value of an attribute, marked if it differs from the newest version.
-    private func values(
+    private func makeValueCells(
         _ name: String,
         of row: RegionComparison.Row,
-        _ newest: Int?
+        newest: Int?
     ) -> [TableCell] {
         let texts = row.versions.map { version in
-            version?[name].map { ItemText.line($0, self.style) } ?? "–"
+            version?[name].map { ShellItemFormatter.formatSingleLine($0, style: self.style) } ?? "–"
         }
         let isSame = row.versions.allSatisfy {
             RegionComparison.areEqual($0?[name], row.versions[0]?[name])
@@ -73,7 +73,7 @@ struct RegionComparisonView {
             let text = isCut ? "…" + texts[region].dropFirst(skipped) : texts[region]
             // The values of a version that is not in the result are unknown.
             guard let newest, row.versions[region] != nil,
-                !self.comparison.isUnmatched(newest, row),
+                !self.comparison.isFilteredOut(in: newest, row: row),
                 !RegionComparison.areEqual(row.versions[region]?[name], row.versions[newest]?[name])
             else { return .plain(text) }
             return .warning(Self.differenceMarker + text)
@@ -90,7 +90,7 @@ struct RegionComparisonView {
     }
 
     /// Returns the non-key attributes of all versions.
-    private func names(of row: RegionComparison.Row) -> [String] {
+    private func attributeNames(of row: RegionComparison.Row) -> [String] {
         var names: [String] = []
         for version in row.versions {
             for member in version?.members ?? []
@@ -101,17 +101,17 @@ struct RegionComparisonView {
         return names
     }
 
-    private func originCells(
+    private func makeLastWriteCells(
         _ row: RegionComparison.Row,
-        _ region: Int,
-        _ newest: Int?
+        region: Int,
+        newest: Int?
     ) -> (time: TableCell, place: TableCell) {
         guard self.comparison.results[region].rejection == nil else { return (.dim("?"), .dim("?")) }
-        guard self.comparison.isConclusive(region, for: row) else {
+        guard self.comparison.hasDefiniteResult(in: region, for: row) else {
             return (.dim("not on the first page"), .plain(""))
         }
         let state = row.states[region]
-        let time = state.origin.map { TimeText.localTime($0.time) } ?? ""
+        let time = state.origin.map { LocalTimeFormat.localTime($0.time) } ?? ""
         let text =
             switch state {
             case .unknown: row.versions[region] == nil ? "no item" : "unknown"
@@ -121,7 +121,7 @@ struct RegionComparisonView {
             case .unmatched: "\(time), not in the result"
             }
         let isBehind = newest.map { state.origin != row.states[$0].origin } ?? false
-        let writer = ItemText.name(state.origin?.region ?? "")
+        let writer = ShellItemFormatter.sanitizeName(state.origin?.region ?? "")
         return isBehind ? (.warning(Self.differenceMarker + text), .warning(writer)) : (.dim(text), .dim(writer))
     }
 
@@ -142,13 +142,13 @@ struct RegionComparisonView {
                 .plain(result.region),
                 .number("\(result.items.count)\(result.hasMore ? "+" : "")"),
                 .number(DisplayFormat.duration(result.elapsed)),
-                .plain(self.comparison.lags.text(of: result.region)),
+                .plain(self.comparison.lags.describeLag(of: result.region)),
             ])
         }
         return table.rendered(self.style)
     }
 
-    private func summary(_ differing: Int) -> String {
+    private func renderSummary(differing: Int) -> String {
         let responding = self.comparison.results.filter { $0.rejection == nil }
         let all = self.comparison.results.count
         let page = responding.contains(where: \.hasMore) ? " on the first page" : ""
@@ -162,13 +162,13 @@ struct RegionComparisonView {
             responding.count == all
             ? "all \(all) regions" : "the \(responding.count) of \(all) regions that responded"
         guard differing > 0 else {
-            let isOneVersion = self.comparison.rows.allSatisfy(self.comparison.isOneVersion)
+            let isOneVersion = self.comparison.rows.allSatisfy(self.comparison.versionsMatch)
             let more = isOneVersion ? "" : ", but their item versions differ"
             return self.style.green("\(who) agree\(page)\(more)") + "\n"
         }
         let count = self.comparison.rows.count
         let verb = differing == 1 ? "differs" : "differ"
-        let what = "\(differing) of \(DisplayFormat.count(count, "item"))\(page) \(verb)"
+        let what = "\(differing) of \(DisplayFormat.pluralize(count, "item"))\(page) \(verb)"
         let more =
             differing > self.shownMax
             ? "; the first \(self.shownMax) are shown, \\json shows all" : ""
@@ -182,32 +182,32 @@ struct RegionComparisonView {
         let regions = self.comparison.results.map { result -> JSONValue in
             [
                 "region": .string(result.region),
-                "items": result.rejection == nil ? .array(result.items.map(ItemText.plainJSON)) : .null,
+                "items": result.rejection == nil ? .array(result.items.map(ShellItemFormatter.unmarshalItem)) : .null,
                 "isWhole": .bool(result.rejection == nil && !result.hasMore),
                 "error": result.rejection.map { .string($0.message) } ?? .null,
             ]
         }
-        let differing = self.comparison.rows.filter { !self.comparison.isSame($0) }
+        let differing = self.comparison.rows.filter { !self.comparison.regionsAgree(on: $0) }
         let value: JSONValue = [
-            "regions": .array(regions), "differing": .array(differing.map(self.json)),
+            "regions": .array(regions), "differing": .array(differing.map(self.encodeRow)),
         ]
-        return ItemText.jsonLines(plain: [value])
+        return ShellItemFormatter.formatJSONLines(plain: [value])
     }
 
     /// Returns each region's version of an item, with its timestamp.
-    private func json(_ row: RegionComparison.Row) -> JSONValue {
+    private func encodeRow(_ row: RegionComparison.Row) -> JSONValue {
         let versions = self.comparison.results.indices.map { region -> JSONValue in
             let origin = row.states[region].origin
             return [
                 "region": .string(self.comparison.results[region].region),
-                "item": row.versions[region].map(ItemText.plainJSON) ?? .null,
-                "written": origin.map { .string(TimeText.localTime($0.time)) } ?? .null,
+                "item": row.versions[region].map(ShellItemFormatter.unmarshalItem) ?? .null,
+                "written": origin.map { .string(LocalTimeFormat.localTime($0.time)) } ?? .null,
                 "in": origin.map { .string($0.region) } ?? .null,
             ]
         }
-        let newest = self.comparison.newestRegion(row).map { self.comparison.results[$0].region }
+        let newest = self.comparison.regionWithNewestVersion(of: row).map { self.comparison.results[$0].region }
         return [
-            "key": row.key.map(ItemText.plainJSON) ?? .string(row.name), "versions": .array(versions),
+            "key": row.key.map(ShellItemFormatter.unmarshalItem) ?? .string(row.name), "versions": .array(versions),
             "newest": newest.map { .string($0) } ?? .null,
         ]
     }

@@ -39,7 +39,7 @@ struct RegionLags {
     }
 
     /// Describes a region's pending changes, or else its maximum recent lag.
-    func text(of region: String) -> String {
+    func describeLag(of region: String) -> String {
         guard let lags = self.lags else { return "unknown" }
         let own = lags[region] ?? []
         let waiting = own.filter { $0.changes != .exact(0) }
@@ -48,9 +48,9 @@ struct RegionLags {
                 guard lag.changes != .atLeast(0), lag.changes != .unknown else {
                     return "unknown from \(lag.source)"
                 }
-                let since = " since " + lag.age.text { DisplayFormat.duration($0 * 1_000) }
+                let since = " since " + lag.age.formatted { DisplayFormat.duration($0 * 1_000) }
                 let age = lag.age == .unknown ? "" : since
-                return "\(lag.changes.text()) pending from \(lag.source)\(age)"
+                return "\(lag.changes.formatted()) pending from \(lag.source)\(age)"
             }.joined(separator: "; ")
         }
         guard let slowest = own.max(by: { $0.longest ?? 0 < $1.longest ?? 0 }),

@@ -26,53 +26,53 @@ struct ItemTable {
         return names
     }
 
-    func text(_ style: TextStyle) -> String {
-        self.isVertical ? self.vertical(style) : self.horizontal(style)
+    func render(style: TextStyle) -> String {
+        self.isVertical ? self.renderVertically(style) : self.renderHorizontally(style)
     }
 
-    private func cell(_ name: String, of item: JSONValue, _ style: TextStyle) -> String {
-        item[name].map { ItemText.line($0, style) } ?? ""
+    private func formatCell(_ name: String, of item: JSONValue, style: TextStyle) -> String {
+        item[name].map { ShellItemFormatter.formatSingleLine($0, style: style) } ?? ""
     }
 
-    private func horizontal(_ style: TextStyle) -> String {
+    private func renderHorizontally(_ style: TextStyle) -> String {
         let names = self.names
         var room = style.width ?? .max
         var shown: [(name: String, isNumber: Bool)] = []
         var rows = self.items.map { _ in [String]() }
         for name in names {
-            var cells = self.items.map { self.cell(name, of: $0, style) }
-            let heading = CellText.columns(of: ItemText.name(name))
-            let longest = cells.lazy.map { CellText.columns(of: $0) }.max() ?? 0
+            var cells = self.items.map { self.formatCell(name, of: $0, style: style) }
+            let heading = TerminalText.displayWidth(of: ShellItemFormatter.sanitizeName(name))
+            let longest = cells.lazy.map { TerminalText.displayWidth(of: $0) }.max() ?? 0
             // A single column may use the full width.
             let widthMax = names.count == 1 ? room : max(Self.widthMax, heading)
             if style.width != nil, longest > widthMax {
-                cells = cells.map { CellText.truncated($0, to: widthMax) }
+                cells = cells.map { TerminalText.truncated($0, to: widthMax) }
             }
             let width = max(heading, style.width == nil ? longest : min(longest, widthMax))
             guard shown.isEmpty || room >= width && shown.count < Self.columnsMax else { break }
             room -= min(room, width + Self.gap)
             let values = self.items.compactMap { $0[name] }
-            shown.append((name, values.allSatisfy(ItemText.isNumber)))
+            shown.append((name, values.allSatisfy(ShellItemFormatter.isNumber)))
             for index in rows.indices { rows[index].append(cells[index]) }
         }
-        var table = ReportTable(headings: shown.map { ItemText.name($0.name) })
+        var table = ReportTable(headings: shown.map { ShellItemFormatter.sanitizeName($0.name) })
         for row in rows {
             table.addRow(zip(row, shown).map { $1.isNumber ? .number($0) : .plain($0) })
         }
         let hidden = names.dropFirst(shown.count)
         guard !hidden.isEmpty else { return table.rendered(style) }
-        let named = hidden.prefix(Self.namedMax).map(ItemText.name).joined(separator: ", ")
+        let named = hidden.prefix(Self.namedMax).map(ShellItemFormatter.sanitizeName).joined(separator: ", ")
         let more = hidden.count > Self.namedMax ? " and \(hidden.count - Self.namedMax) more" : ""
         let note = "and \(named)\(more); \\x shows all"
         return table.rendered(style) + style.dim(note) + "\n"
     }
 
-    private func vertical(_ style: TextStyle) -> String {
+    private func renderVertically(_ style: TextStyle) -> String {
         let names = self.names
         return self.items.enumerated().map { index, item in
             var table = ReportTable()
             for name in names where item[name] != nil {
-                table.addRow([.dim(ItemText.name(name)), .plain(self.cell(name, of: item, style))])
+                table.addRow([.dim(ShellItemFormatter.sanitizeName(name)), .plain(self.formatCell(name, of: item, style: style))])
             }
             return style.dim("item \(index + 1)") + "\n" + table.rendered(style)
         }.joined()

@@ -63,10 +63,10 @@ struct SQLRegionClient {
         }
         let timeout = self.timeout
         let results = try MainLoop.run { loop in
-            await HTTPClient(loop).dynamoDB(
+            await HTTPClient(loop).callDynamoDB(
                 calls,
                 timeoutMilliseconds: timeout,
-                until: { Interrupt.wasReceived }
+                until: { InterruptSignal.wasReceived }
             )
         }
         return results.map(Self.result)
@@ -89,7 +89,7 @@ struct SQLRegionClient {
     }
 
     /// Parses a timestamp into its time and region, or returns nil if it is malformed.
-    func origin(ofTimestamp timestamp: String) -> ItemVersionOrigin? {
+    func parseTimestamp(_ timestamp: String) -> ItemVersionOrigin? {
         let parts = timestamp.split(separator: ".")
         // Regions have ports in the order of their ranks.
         let byRank = self.cluster.regions.sorted { $0.port < $1.port }

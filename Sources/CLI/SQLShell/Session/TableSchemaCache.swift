@@ -33,29 +33,29 @@ struct TableSchemaCache {
     }
 
     /// Returns the table's cached key attributes, or none if the lookup fails.
-    mutating func keys(
+    mutating func keyAttributes(
         of table: String,
-        _ endpoints: SQLRegionClient,
+        using endpoints: SQLRegionClient,
         in region: String
     ) -> [String] {
-        self.entry(of: table, endpoints, in: region)?.keys ?? []
+        self.schema(of: table, using: endpoints, in: region)?.keys ?? []
     }
 
     /// Fetches the key attributes from the first region that responds.
-    mutating func keys(of table: String, _ endpoints: SQLRegionClient) -> [String] {
+    mutating func fetchKeyAttributes(of table: String, using endpoints: SQLRegionClient) -> [String] {
         var endpoints = endpoints
         endpoints.timeout = Self.timeout
         // The table may have been re-created.
         self.entries[table] = nil
         for region in endpoints.regions {
-            if let entry = self.entry(of: table, endpoints, in: region) { return entry.keys }
+            if let entry = self.schema(of: table, using: endpoints, in: region) { return entry.keys }
         }
         return []
     }
 
-    mutating func entry(
+    mutating func schema(
         of table: String,
-        _ endpoints: SQLRegionClient,
+        using endpoints: SQLRegionClient,
         in region: String
     ) -> Entry? {
         if let entry = self.entries[table] { return entry }
@@ -64,27 +64,27 @@ struct TableSchemaCache {
             case .success(let response) = endpoints.sendCatchingErrors("DescribeTable", query, in: region),
             let description = response.json["Table"]
         else { return nil }
-        let indexes = ["LocalSecondaryIndexes", "GlobalSecondaryIndexes"].flatMap(description.list)
+        let indexes = ["LocalSecondaryIndexes", "GlobalSecondaryIndexes"].flatMap(description.arrayMember)
         let entry = Entry(
-            keys: Self.keys(description),
+            keys: Self.parseKeyAttributes(description),
             indexes: indexes.compactMap { $0["IndexName"]?.string },
-            attributes: Self.keys(description) + indexes.flatMap(Self.keys)
+            attributes: Self.parseKeyAttributes(description) + indexes.flatMap(Self.parseKeyAttributes)
         )
         self.entries[table] = entry
         return entry
     }
 
     /// Returns attribute names for completion, sampled with a small Scan.
-    mutating func attributes(
+    mutating func attributeNames(
         of table: String,
-        _ endpoints: SQLRegionClient,
+        using endpoints: SQLRegionClient,
         in region: String
     ) -> [String] {
-        guard var entry = self.entry(of: table, endpoints, in: region) else { return [] }
+        guard var entry = self.schema(of: table, using: endpoints, in: region) else { return [] }
         guard !entry.isSampled else { return entry.attributes }
         let sample: JSONValue = ["TableName": .string(table), "Limit": .integer(Self.sampled)]
         if case .success(let response) = endpoints.sendCatchingErrors("Scan", sample, in: region) {
-            entry.attributes += response.json.list("Items").flatMap { ($0.members ?? []).map(\.name) }
+            entry.attributes += response.json.arrayMember("Items").flatMap { ($0.members ?? []).map(\.name) }
             entry.isSampled = true
         }
         entry.attributes = Array(Set(entry.attributes).sorted().prefix(Self.attributesMax))
@@ -92,8 +92,8 @@ struct TableSchemaCache {
         return entry.attributes
     }
 
-    private static func keys(_ description: JSONValue) -> [String] {
-        description.list("KeySchema").compactMap { $0["AttributeName"]?.string }
+    private static func parseKeyAttributes(_ description: JSONValue) -> [String] {
+        description.arrayMember("KeySchema").compactMap { $0["AttributeName"]?.string }
     }
 
     /// Clears the cache, since other clients may create and delete tables.

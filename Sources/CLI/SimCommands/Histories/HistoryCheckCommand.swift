@@ -34,20 +34,20 @@ public enum HistoryCheckCommand {
         _ command: ParsedCommand,
         _ console: Console
     ) throws(UsageError) -> Int32 {
-        let plan = try self.plan(command)
-        var reading = HistoryFiles<Evidence>()
+        let plan = try self.parseCheckPlan(command)
+        var reading = HistoryFileLoader<CheckerInput>()
         do throws(ClusterError) {
-            for path in try self.historyFiles(of: command.positionals) { try reading.read(path) }
+            for path in try self.historyFiles(of: command.positionals) { try reading.loadFile(path) }
         } catch {
-            console.error(error.message, hint: error.hint)
+            console.printError(error.message, hint: error.hint)
             return ExitCode.inconclusive
         }
-        let report = HistoryChecker.check(reading.sink, reading.names, plan)
+        let report = HistoryChecker.runChecks(on: reading.sink, names: reading.names, plan: plan)
         let view = CheckReportView(report: report, files: reading)
-        if command.has("--json") {
+        if command.hasOption("--json") {
             console.print(view.json)
         } else {
-            console.print(view.text(console.style))
+            console.print(view.render(style: console.style))
         }
         switch report.verdict {
         case .valid: return report.results.isEmpty ? ExitCode.inconclusive : ExitCode.success
@@ -67,7 +67,7 @@ public enum HistoryCheckCommand {
             )
         }
         guard let folder = folders.first else { return paths }
-        let found = Recording(folder).parts
+        let found = HistoryRecordingFiles(folder).parts
         guard !found.isEmpty else {
             throw ClusterError(
                 "\(folder) contains no recording",
@@ -78,28 +78,28 @@ public enum HistoryCheckCommand {
     }
 
     /// Returns the requested checks, or all applicable ones if none is requested.
-    private static func plan(_ command: ParsedCommand) throws(UsageError) -> CheckPlan {
-        var groups: [Check.Group] = []
-        if command.has("--linearizable") { groups.append(.linearizable) }
-        if command.has("--transactions") { groups.append(.transactions) }
-        if command.has("--lww") { groups.append(.lww) }
-        if command.has("--sessions") || command.has("--strict") { groups.append(.sessions) }
-        if command.has("--pages") { groups.append(.pages) }
-        let limit = command.value("--staleness").flatMap { try? Quantity.duration($0) }
-        if let text = command.value("--staleness"), limit == nil {
+    private static func parseCheckPlan(_ command: ParsedCommand) throws(UsageError) -> CheckPlan {
+        var groups: [ConsistencyCheck.Group] = []
+        if command.hasOption("--linearizable") { groups.append(.linearizable) }
+        if command.hasOption("--transactions") { groups.append(.transactions) }
+        if command.hasOption("--lww") { groups.append(.lww) }
+        if command.hasOption("--sessions") || command.hasOption("--strict") { groups.append(.sessions) }
+        if command.hasOption("--pages") { groups.append(.pages) }
+        let limit = command.optionValue("--staleness").flatMap { try? Quantity.parseDuration($0) }
+        if let text = command.optionValue("--staleness"), limit == nil {
             throw UsageError(
                 "--staleness \(text) is not a duration",
-                hint: "Write \(Quantity.Form.duration.allowed)."
+                hint: "Write \(Quantity.Kind.duration.allowed)."
             )
         }
-        let isAcross = command.has("--across-regions")
+        let isAcross = command.hasOption("--across-regions")
         // A limit alone adds an assertion to all checks; beside others it is one of them.
         if limit != nil, !groups.isEmpty || isAcross { groups.append(.staleness) }
         var plan = groups.isEmpty && !isAcross ? CheckPlan() : CheckPlan(groups: groups)
         if isAcross { plan.checks? += [.acrossRegions, .sameOrder] }
         plan.treatsAllAsStrong = isAcross
         plan.stalenessMax = limit
-        plan.isStrict = command.has("--strict")
+        plan.isStrict = command.hasOption("--strict")
         return plan
     }
 }

@@ -8,9 +8,9 @@ import UserText
 public struct SavedScenario {
     public var scenario: Scenario
     /// The injected bug with which the scenario failed.
-    public var bug: Bug?
+    public var bug: InjectedBug?
 
-    public init(scenario: Scenario, bug: Bug? = nil) {
+    public init(scenario: Scenario, bug: InjectedBug? = nil) {
         self.scenario = scenario
         self.bug = bug
     }
@@ -19,14 +19,14 @@ public struct SavedScenario {
         let hint = "Create a scenario file with atoll sim --shrink."
         let json: JSONValue
         do throws(InputError) {
-            json = try TextFile(file, limit: InputLimit("a scenario", mebibytes: 64)).json()
+            json = try TextFile(file, limit: InputLimit("a scenario", mebibytes: 64)).parseJSON()
         } catch {
             throw ClusterError(error.description, hint: error.hint.isEmpty ? hint : error.hint)
         }
         do throws(ScenarioError) {
             return SavedScenario(
                 scenario: try Scenario(json: json),
-                bug: json["bug"]?.string.flatMap { Bug(name: $0) }
+                bug: json["bug"]?.string.flatMap { InjectedBug(name: $0) }
             )
         } catch {
             throw ClusterError("\(file): \(error.message)", hint: hint)
@@ -36,6 +36,6 @@ public struct SavedScenario {
     public func write(to file: String) throws(FileError) {
         var json = self.scenario.json
         if let bug = self.bug { json["bug"] = .string(bug.name) }
-        try Files.write(Array((json.pretty() + "\n").utf8), to: file)
+        try Files.write(Array((json.prettyPrinted() + "\n").utf8), to: file)
     }
 }

@@ -55,33 +55,33 @@ public enum SimCommand {
         if options.isWorker { ParentMonitor.dieWithParent() }
         switch options.mode {
         case .seeds:
-            if options.jobs > 1, options.last > options.first {
+            if options.jobs > 1, options.lastSeed > options.firstSeed {
                 return ParallelSeedRunner(options: options, console: console).run()
             }
-            return self.runSeeds(options, console)
-        case .shrink: return SimShrink.run(options, console)
-        case .replay(let file): return try self.replay(file, options, console)
-        case .placement(let nodes): return SimPlacement.run(nodes: nodes, options, console)
-        case .scale(let size): return SimScale.run(size, options, console)
-        case .mutationTests: return SimMutationTests.run(options, console)
+            return self.runSeeds(options: options, console: console)
+        case .shrink: return ShrinkScenarioCommand.run(options, console)
+        case .replay(let file): return try self.replayScenario(file: file, options: options, console: console)
+        case .placement(let nodes): return RingBalanceCommand.run(nodes: nodes, options, console)
+        case .scale(let size): return ScalabilityCommand.run(size, options, console)
+        case .mutationTests: return MutationTestCommand.run(options, console)
         }
     }
 
     // MARK: Seeds
 
-    private static func runSeeds(_ options: SimOptions, _ console: Console) -> Int32 {
-        var tally = SimTally()
-        var seed = options.first
+    private static func runSeeds(options: SimOptions, console: Console) -> Int32 {
+        var tally = SimulationTotals()
+        var seed = options.firstSeed
         if !options.isWorker, !options.isJSON, !options.isTraced {
-            console.print(SimOutcome.header + "\n")
+            console.print(SimulationResult.header + "\n")
         }
-        while seed <= options.last {
-            let scenario = ScenarioGenerator.scenario(seed: seed, options.overrides)
-            let outcome = self.runOne(scenario, options, console)
+        while seed <= options.lastSeed {
+            let scenario = ScenarioGenerator.makeScenario(seed: seed, overrides: options.overrides)
+            let outcome = self.runScenario(scenario, options: options, console: console)
             if options.isJSON {
                 console.print(outcome.json)
             } else {
-                console.print(outcome.lines(options).joined(separator: "\n") + "\n")
+                console.print(outcome.renderLines(options).joined(separator: "\n") + "\n")
             }
             if options.isWorker { console.printVerbatim("\u{1e}\n") }
             tally.add(outcome)
@@ -89,32 +89,32 @@ public enum SimCommand {
             guard seed <= .max - options.stride else { break }
             seed += options.stride
         }
-        if !options.isWorker, !options.isJSON, options.first != options.last {
+        if !options.isWorker, !options.isJSON, options.firstSeed != options.lastSeed {
             console.print(tally.summary + "\n")
         }
         return tally.exitCode
     }
 
-    static func runOne(
+    static func runScenario(
         _ scenario: Scenario,
-        _ options: SimOptions,
-        _ console: Console
-    ) -> SimOutcome {
+        options: SimOptions,
+        console: Console
+    ) -> SimulationResult {
         var simulation = options.simulation
         if options.isTraced {
             console.print(TraceLine.header + "\n")
             let names = scenario.plan.nodeNames
             // Use buffered C output, because a trace has 100,000 lines per second.
-            simulation.trace = { puts($0.rendered(names)) }
+            simulation.trace = { puts($0.rendered(nodeNames: names)) }
         }
         // Safe because a simulation calls its trace only on the thread that runs it.
         nonisolated(unsafe) var diagram = SpaceTimeDiagram(names: scenario.plan.nodeNames)
-        if options.isDrawn { simulation.trace = { diagram.add($0) } }
+        if options.isDrawn { simulation.trace = { diagram.addTraceLine($0) } }
         let began = processorSeconds()
         // A progress line would garble the trace.
         var report =
             options.isTraced
-            ? Simulator.run(scenario, simulation) : SimProgress.run(scenario, simulation)
+            ? Simulator.run(scenario, simulation) : SimulationProgressLine.runWithProgress(scenario, options: simulation)
         let took = processorSeconds() - began
         fflush(nil)
         if options.isDrawn { console.print(diagram.rendered().joined(separator: "\n") + "\n\n") }
@@ -123,17 +123,17 @@ public enum SimCommand {
                 try Files.createDirectory(recording.folder)
                 try Files.write(history.encoded(), to: recording.simulation)
             } catch {
-                console.error(error.description, hint: "Name another folder: --record FOLDER")
+                console.printError(error.description, hint: "Name another folder: --record FOLDER")
                 report.inconclusiveReasons.append("the history could not be written")
             }
         }
         report.history = nil
-        return SimOutcome(scenario: scenario, report: report, seconds: took)
+        return SimulationResult(scenario: scenario, report: report, seconds: took)
     }
 
     // MARK: Replay
 
-    private static func replay(_ file: String, _ options: SimOptions, _ console: Console)
+    private static func replayScenario(file: String, options: SimOptions, console: Console)
         throws(UsageError) -> Int32
     {
         let saved: SavedScenario
@@ -144,9 +144,9 @@ public enum SimCommand {
         }
         var replayed = options
         replayed.bug = replayed.bug ?? saved.bug
-        let outcome = self.runOne(saved.scenario, replayed, console)
+        let outcome = self.runScenario(saved.scenario, options: replayed, console: console)
         console.print(
-            SimOutcome.header + "\n" + outcome.lines(replayed).joined(separator: "\n") + "\n"
+            SimulationResult.header + "\n" + outcome.renderLines(replayed).joined(separator: "\n") + "\n"
         )
         return outcome.verdict.exitCode
     }

@@ -11,23 +11,23 @@ public struct SimOptions: Sendable {
         case replay(String)
         case mutationTests
         case placement(Int)
-        case scale(ScaleStudy.Size)
+        case scale(ScalabilityBenchmark.ClusterSize)
     }
 
     var mode = Mode.seeds
-    public var first: UInt64 = 1
-    var last: UInt64 = 1
-    /// Whether the user chose `first` and `last`.
+    public var firstSeed: UInt64 = 1
+    var lastSeed: UInt64 = 1
+    /// Whether the user chose `firstSeed` and `lastSeed`.
     var hasSeeds = false
     /// The step between seeds, for one of several processes.
     var stride: UInt64 = 1
     var jobs = 1
     public var overrides = ScenarioGenerator.Overrides()
-    public var bug: Bug?
+    public var bug: InjectedBug?
     var isTraced = false
     var isDrawn = false
     var isJSON = false
-    var recording: Recording?
+    var recording: HistoryRecordingFiles?
     var keepsGoing = false
     var checksInvariants = true
     var keepsHistory = true
@@ -61,74 +61,74 @@ public struct SimOptions: Sendable {
         """
 
     public init(_ command: ParsedCommand) throws(UsageError) {
-        try self.readSeeds(command)
-        if let name = command.positional(0) {
-            self.overrides.plan = try Self.plan(name)
+        try self.parseSeeds(command)
+        if let name = command.positional(at: 0) {
+            self.overrides.plan = try Self.loadClusterPlan(topology: name)
             self.arguments.append(name)
         }
-        if let text = self.forwardedValue(of: "--for", in: command) {
-            self.overrides.duration = try Self.duration(text)
+        if let text = self.readAndForwardOption("--for", in: command) {
+            self.overrides.duration = try Self.parseDuration(text)
         }
-        if let text = self.forwardedValue(of: "--rate", in: command) {
-            self.overrides.rate = UInt64(try Self.number(text, "--rate", 1...1_000_000))
+        if let text = self.readAndForwardOption("--rate", in: command) {
+            self.overrides.rate = UInt64(try Self.parseInteger(text, option: "--rate", in: 1...1_000_000))
         }
-        if let text = self.forwardedValue(of: "--reads", in: command) {
-            self.overrides.readPercent = UInt64(try Self.number(text, "--reads", 0...100))
+        if let text = self.readAndForwardOption("--reads", in: command) {
+            self.overrides.readPercent = UInt64(try Self.parseInteger(text, option: "--reads", in: 0...100))
         }
-        if let text = self.forwardedValue(of: "--shape", in: command) {
+        if let text = self.readAndForwardOption("--shape", in: command) {
             guard self.overrides.plan == nil else {
                 throw UsageError(
                     "--shape and a topology cannot be combined",
                     hint: "Use only one of them."
                 )
             }
-            self.overrides.plan = try Self.shape(text)
+            self.overrides.plan = try Self.parseClusterShape(text)
         }
-        if let text = self.forwardedValue(of: "--faults", in: command) {
-            self.overrides.faults = try Self.faults(text)
+        if let text = self.readAndForwardOption("--faults", in: command) {
+            self.overrides.faults = try Self.parseFaultSelection(text)
         }
-        try self.readOverrides(command)
-        if let name = self.forwardedValue(of: "--bug", in: command) {
-            guard let bug = Bug(name: name) else {
-                let names = Bug.allCases.map(\.name).joined(separator: ", ")
+        try self.parseOverrides(command)
+        if let name = self.readAndForwardOption("--bug", in: command) {
+            guard let bug = InjectedBug(name: name) else {
+                let names = InjectedBug.allCases.map(\.name).joined(separator: ", ")
                 throw UsageError("unknown bug \"\(name)\"", hint: "Available bugs: \(names)")
             }
             self.bug = bug
         }
-        if let text = self.forwardedValue(of: "--check", in: command) { try self.readChecks(text) }
-        self.isTraced = command.has("--trace")
-        self.isDrawn = command.has("--draw")
-        self.isJSON = self.forwardedFlag("--json", in: command)
-        self.recording = Recording(for: command)
-        self.keepsGoing = command.has("--keep-going")
-        self.isWorker = command.has("--worker")
-        self.output = command.value("--output")
-        if let text = command.value("--jobs") {
-            self.jobs = try Self.number(text, "--jobs", 1...256)
+        if let text = self.readAndForwardOption("--check", in: command) { try self.parseCheckLevel(text) }
+        self.isTraced = command.hasOption("--trace")
+        self.isDrawn = command.hasOption("--draw")
+        self.isJSON = self.readAndForwardFlag("--json", in: command)
+        self.recording = HistoryRecordingFiles(for: command)
+        self.keepsGoing = command.hasOption("--keep-going")
+        self.isWorker = command.hasOption("--worker")
+        self.output = command.optionValue("--output")
+        if let text = command.optionValue("--jobs") {
+            self.jobs = try Self.parseInteger(text, option: "--jobs", in: 1...256)
         }
-        if let text = command.value("--stride") {
-            self.stride = UInt64(try Self.number(text, "--stride", 1...256))
+        if let text = command.optionValue("--stride") {
+            self.stride = UInt64(try Self.parseInteger(text, option: "--stride", in: 1...256))
         }
-        try self.readMode(command)
+        try self.parseMode(command)
     }
 
     /// Returns an option's value, and adds the option to `arguments`.
-    private mutating func forwardedValue(of option: String, in command: ParsedCommand) -> String? {
-        guard let text = command.value(option) else { return nil }
+    private mutating func readAndForwardOption(_ option: String, in command: ParsedCommand) -> String? {
+        guard let text = command.optionValue(option) else { return nil }
         self.arguments += [option, text]
         return text
     }
 
     /// Returns whether a flag is set, and if so adds it to `arguments`.
-    private mutating func forwardedFlag(_ option: String, in command: ParsedCommand) -> Bool {
-        if command.has(option) { self.arguments.append(option) }
-        return command.has(option)
+    private mutating func readAndForwardFlag(_ option: String, in command: ParsedCommand) -> Bool {
+        if command.hasOption(option) { self.arguments.append(option) }
+        return command.hasOption(option)
     }
 
-    private mutating func readStrong(_ command: ParsedCommand) throws(UsageError) {
-        guard self.forwardedFlag("--strong", in: command) else { return }
+    private mutating func parseStrongFlag(_ command: ParsedCommand) throws(UsageError) {
+        guard self.readAndForwardFlag("--strong", in: command) else { return }
         let regions = self.overrides.plan?.regions.count ?? StrongTablePlan.regionCount
-        guard regions == StrongTablePlan.regionCount, command.value("--situation") == nil else {
+        guard regions == StrongTablePlan.regionCount, command.optionValue("--situation") == nil else {
             throw UsageError(
                 "--strong needs three regions and cannot be combined with --situation",
                 hint: "For example: atoll sim --strong --shape 3x1"
@@ -138,19 +138,19 @@ public struct SimOptions: Sendable {
     }
 
     /// Reads the options that force otherwise random features.
-    private mutating func readOverrides(_ command: ParsedCommand) throws(UsageError) {
-        self.overrides.isWild = self.forwardedFlag("--wild", in: command)
-        if self.forwardedFlag("--splits", in: command) { self.overrides.repartitions = true }
-        if self.forwardedFlag("--throttles", in: command) { self.overrides.throttles = true }
-        if self.forwardedFlag("--backups", in: command) { self.overrides.archives = true }
-        self.overrides.caches = self.forwardedFlag("--caches", in: command)
-        self.overrides.denies = self.forwardedFlag("--denials", in: command)
-        self.overrides.disassociates = self.forwardedFlag("--disassociations", in: command)
-        self.overrides.isTargeted = self.forwardedFlag("--targeted", in: command)
-        self.overrides.isImmediate = self.forwardedFlag("--immediate", in: command)
-        self.overrides.hasVectors = self.forwardedFlag("--vectors", in: command)
-        try self.readStrong(command)
-        if let text = self.forwardedValue(of: "--situation", in: command) {
+    private mutating func parseOverrides(_ command: ParsedCommand) throws(UsageError) {
+        self.overrides.isWild = self.readAndForwardFlag("--wild", in: command)
+        if self.readAndForwardFlag("--splits", in: command) { self.overrides.repartitions = true }
+        if self.readAndForwardFlag("--throttles", in: command) { self.overrides.throttles = true }
+        if self.readAndForwardFlag("--backups", in: command) { self.overrides.archives = true }
+        self.overrides.caches = self.readAndForwardFlag("--caches", in: command)
+        self.overrides.deniesReplication = self.readAndForwardFlag("--denials", in: command)
+        self.overrides.disassociates = self.readAndForwardFlag("--disassociations", in: command)
+        self.overrides.isTargeted = self.readAndForwardFlag("--targeted", in: command)
+        self.overrides.isImmediate = self.readAndForwardFlag("--immediate", in: command)
+        self.overrides.hasVectors = self.readAndForwardFlag("--vectors", in: command)
+        try self.parseStrongFlag(command)
+        if let text = self.readAndForwardOption("--situation", in: command) {
             guard let situation = StressPattern(rawValue: text) else {
                 let names = StressPattern.allCases.map(\.rawValue).joined(separator: ", ")
                 throw UsageError(
@@ -166,8 +166,8 @@ public struct SimOptions: Sendable {
             }
             self.overrides.stressPattern = situation
         }
-        if let text = self.forwardedValue(of: "--tables", in: command) {
-            guard let tables = ScenarioGenerator.Tables(rawValue: text) else {
+        if let text = self.readAndForwardOption("--tables", in: command) {
+            guard let tables = ScenarioGenerator.TableFeatures(rawValue: text) else {
                 throw UsageError(
                     "--tables \(text) is not valid",
                     hint: "plain: items only; swarm: some seeds add indexes, TTL or a second "
@@ -178,8 +178,8 @@ public struct SimOptions: Sendable {
             }
             self.overrides.tables = tables
         }
-        if let text = self.forwardedValue(of: "--requests", in: command) {
-            guard let requests = ScenarioGenerator.Requests(rawValue: text) else {
+        if let text = self.readAndForwardOption("--requests", in: command) {
+            guard let requests = ScenarioGenerator.RequestKinds(rawValue: text) else {
                 throw UsageError(
                     "--requests \(text) is not valid",
                     hint: "single: one item per request; swarm: a random mix; wide, "
@@ -191,12 +191,12 @@ public struct SimOptions: Sendable {
         }
     }
 
-    private mutating func readMode(_ command: ParsedCommand) throws(UsageError) {
-        if let file = command.value("--replay") { self.mode = .replay(file) }
-        if command.has("--shrink") { self.mode = .shrink }
-        if command.has("--zoo") { self.mode = .mutationTests }
-        if let text = command.value("--placement") {
-            let range = PlacementStudy.nodes
+    private mutating func parseMode(_ command: ParsedCommand) throws(UsageError) {
+        if let file = command.optionValue("--replay") { self.mode = .replay(file) }
+        if command.hasOption("--shrink") { self.mode = .shrink }
+        if command.hasOption("--zoo") { self.mode = .mutationTests }
+        if let text = command.optionValue("--placement") {
+            let range = RingBalanceAnalysis.nodes
             guard let nodes = Int(text), range.contains(nodes) else {
                 throw UsageError(
                     "--placement takes \(range.lowerBound) to \(range.upperBound) nodes",
@@ -205,15 +205,15 @@ public struct SimOptions: Sendable {
             }
             self.mode = .placement(nodes)
         }
-        if let text = command.value("--scale") {
-            self.mode = .scale(try self.size(text, command))
-        } else if command.has("--replicas") || command.has("--idle") {
+        if let text = command.optionValue("--scale") {
+            self.mode = .scale(try self.parseClusterSize(text, in: command))
+        } else if command.hasOption("--replicas") || command.hasOption("--idle") {
             throw UsageError(
                 "--replicas and --idle require --scale",
                 hint: "For example: atoll sim --scale 10x3 --replicas 2"
             )
         }
-        let modes = ["--replay", "--shrink", "--zoo", "--placement", "--scale"].filter(command.has)
+        let modes = ["--replay", "--shrink", "--zoo", "--placement", "--scale"].filter(command.hasOption)
         guard !self.isTraced || !self.isDrawn else {
             throw UsageError(
                 "--trace and --draw cannot be combined",
@@ -226,7 +226,7 @@ public struct SimOptions: Sendable {
                 hint: "Use only one of them."
             )
         }
-        let isSingle = self.first == self.last
+        let isSingle = self.firstSeed == self.lastSeed
         if self.mode == .shrink, !isSingle {
             throw UsageError(
                 "--shrink takes one seed",
@@ -241,11 +241,11 @@ public struct SimOptions: Sendable {
         }
     }
 
-    private func size(
+    private func parseClusterSize(
         _ text: String,
-        _ command: ParsedCommand
-    ) throws(UsageError) -> ScaleStudy.Size {
-        typealias Size = ScaleStudy.Size
+        in command: ParsedCommand
+    ) throws(UsageError) -> ScalabilityBenchmark.ClusterSize {
+        typealias Size = ScalabilityBenchmark.ClusterSize
         let parts = text.split(separator: "x").map { Int($0) ?? 0 }
         guard parts.count == 2, (1...Size.regionsMax).contains(parts[0]),
             (1...Size.nodesPerRegionMax).contains(parts[1]), parts[0] * parts[1] <= Size.nodesMax
@@ -257,29 +257,29 @@ public struct SimOptions: Sendable {
             )
         }
         var size = Size(regions: parts[0], nodesPerRegion: parts[1])
-        if let text = command.value("--replicas") {
-            size.replicas = try Self.number(text, "--replicas", 1...size.regions)
+        if let text = command.optionValue("--replicas") {
+            size.replicas = try Self.parseInteger(text, option: "--replicas", in: 1...size.regions)
         }
-        if let text = command.value("--idle") {
-            size.idleTables = try Self.number(text, "--idle", 0...Size.idleTablesMax)
+        if let text = command.optionValue("--idle") {
+            size.idleTables = try Self.parseInteger(text, option: "--idle", in: 0...Size.idleTablesMax)
         }
-        if let text = command.value("--rate") {
-            size.writesPerSecond = try Self.number(text, "--rate", 1...Size.writesPerSecondMax)
+        if let text = command.optionValue("--rate") {
+            size.writesPerSecond = try Self.parseInteger(text, option: "--rate", in: 1...Size.writesPerSecondMax)
         }
         return size
     }
 
-    private mutating func readSeeds(_ command: ParsedCommand) throws(UsageError) {
-        if let text = command.value("--seed") {
+    private mutating func parseSeeds(_ command: ParsedCommand) throws(UsageError) {
+        if let text = command.optionValue("--seed") {
             guard let seed = UInt64(text) else {
                 throw UsageError(
                     "--seed \(text) is not a valid seed",
                     hint: "A seed is a whole number."
                 )
             }
-            (self.first, self.last, self.hasSeeds) = (seed, seed, true)
+            (self.firstSeed, self.lastSeed, self.hasSeeds) = (seed, seed, true)
         }
-        guard let text = command.value("--seeds") else { return }
+        guard let text = command.optionValue("--seeds") else { return }
         let parts = text.split(separator: ".", omittingEmptySubsequences: true)
         guard parts.count == 2, text.contains(".."), let first = UInt64(parts[0]),
             let last = UInt64(parts[1]), first <= last
@@ -289,13 +289,13 @@ public struct SimOptions: Sendable {
                 hint: "For example: --seeds 1..100"
             )
         }
-        guard command.value("--seed") == nil else {
+        guard command.optionValue("--seed") == nil else {
             throw UsageError("--seed and --seeds cannot be combined", hint: "Use only one of them.")
         }
-        (self.first, self.last, self.hasSeeds) = (first, last, true)
+        (self.firstSeed, self.lastSeed, self.hasSeeds) = (first, last, true)
     }
 
-    private mutating func readChecks(_ text: String) throws(UsageError) {
+    private mutating func parseCheckLevel(_ text: String) throws(UsageError) {
         switch text {
         case "all": break
         case "history": self.checksInvariants = false
@@ -310,10 +310,10 @@ public struct SimOptions: Sendable {
         }
     }
 
-    private static func number(
+    private static func parseInteger(
         _ text: String,
-        _ name: String,
-        _ range: ClosedRange<Int>
+        option name: String,
+        in range: ClosedRange<Int>
     ) throws(UsageError) -> Int {
         guard let number = Int(text), range.contains(number) else {
             throw UsageError(
@@ -324,8 +324,8 @@ public struct SimOptions: Sendable {
         return number
     }
 
-    private static func duration(_ text: String) throws(UsageError) -> Nanoseconds {
-        let span = (try? Quantity.duration(text)) ?? 0
+    private static func parseDuration(_ text: String) throws(UsageError) -> Nanoseconds {
+        let span = (try? Quantity.parseDuration(text)) ?? 0
         if span >= .milliseconds(100), span <= .seconds(30 * 24 * 3_600) { return span }
         throw UsageError(
             "--for \(text) is not a duration from 100ms to 720h",
@@ -333,7 +333,7 @@ public struct SimOptions: Sendable {
         )
     }
 
-    private static func faults(_ text: String) throws(UsageError) -> ScenarioGenerator.Faults {
+    private static func parseFaultSelection(_ text: String) throws(UsageError) -> ScenarioGenerator.FaultSelection {
         switch text {
         case "swarm": return .swarm
         case "none": return .none
@@ -357,7 +357,7 @@ public struct SimOptions: Sendable {
         }
     }
 
-    private static func shape(_ text: String) throws(UsageError) -> ClusterPlan {
+    private static func parseClusterShape(_ text: String) throws(UsageError) -> ClusterPlan {
         let parts = text.split(separator: "x").compactMap { Int($0) }
         let names = ClusterPlan.regionNames
         guard parts.count == 2, (1...names.count).contains(parts[0]), (1...100).contains(parts[1])
@@ -371,7 +371,7 @@ public struct SimOptions: Sendable {
         return ClusterPlan(name: text, regions: regions, nodesPerRegion: parts[1])
     }
 
-    private static func plan(_ name: String) throws(UsageError) -> ClusterPlan {
+    private static func loadClusterPlan(topology name: String) throws(UsageError) -> ClusterPlan {
         do throws(TopologyError) {
             return ClusterPlan(try Topology.load(nameOrPath: name))
         } catch {
@@ -396,7 +396,7 @@ extension ClusterPlan {
         self.replicationFactor = topology.replicationFactor
         self.partitionsPerTable = topology.partitionsPerNewTable
         self.isImmediate = topology.tables.isImmediate
-        self.isHybrid = topology.timestamps == .hybrid
+        self.usesHybridClocks = topology.timestamps == .hybrid
         self.durability = topology.durability == .disk ? .disk : .process
         self.syncTime = self.durability == .disk ? .microseconds(500) : 0
         self.replicationDelay = topology.replication
@@ -409,7 +409,7 @@ extension ClusterPlan {
             }
         }
         let isBounded = self.links.contains { row in row.contains { $0.bandwidth != nil } }
-        if isBounded { self.streams = .bytes }
+        if isBounded { self.transport = .bytes }
         self.clocks = topology.nodes.map {
             ClockSetting(offset: $0.clock.offsetNanoseconds, drift: $0.clock.driftPPM)
         }

@@ -8,7 +8,7 @@ import Glibc
 public struct SimWorkerProcess {
     private let loop: EventLoop
     private let child: ChildProcess
-    private let exit: Exit
+    private let exit: ExitStatus
     /// The pipe to its standard input, if it has one.
     private let input: Int32?
     private let output: Int32
@@ -23,7 +23,7 @@ public struct SimWorkerProcess {
     public private(set) var isOpen = true
 
     /// The exit status, once the process has been reaped.
-    private final class Exit {
+    private final class ExitStatus {
         var status: (status: Int64, signal: Int32)?
     }
 
@@ -54,7 +54,7 @@ public struct SimWorkerProcess {
         process.errors = pipes[1].writing
         process.input = hasInput ? pipes[2].reading : STDIN_FILENO
         process.ownSession = false
-        let exit = Exit()
+        let exit = ExitStatus()
         let loop = try? EventLoop()
         let child = try? loop?.spawn(process) { exit.status = ($0, $1) }
         // The event loop ignores SIGPIPE, which would keep seeds running after the reader has gone.
@@ -75,7 +75,7 @@ public struct SimWorkerProcess {
         self.input = hasInput ? pipes[2].writing : nil
     }
 
-    private func closeAll() {
+    private func closePipes() {
         for file in [self.output, self.errors, self.input ?? -1] where file >= 0 { close(file) }
     }
 
@@ -87,7 +87,7 @@ public struct SimWorkerProcess {
     }
 
     /// Removes and returns the next complete report.
-    public mutating func takeRecord() -> String? {
+    public mutating func takeOutputRecord() -> String? {
         guard let end = self.buffer[self.searched...].firstIndex(of: 0x1E) else {
             self.searched = self.buffer.count
             return nil
@@ -99,7 +99,7 @@ public struct SimWorkerProcess {
     }
 
     /// Waits until some process has output, and buffers it.
-    public static func read(_ processes: inout [SimWorkerProcess], milliseconds: Int32 = -1) {
+    public static func pollOutput(of processes: inout [SimWorkerProcess], milliseconds: Int32 = -1) {
         var polled: [pollfd] = []
         for process in processes {
             let files = process.isOpen ? [process.output, process.errors] : [-1, -1]
@@ -109,7 +109,7 @@ public struct SimWorkerProcess {
         for index in processes.indices {
             if polled[2 * index + 1].revents != 0 { _ = processes[index].readErrorOutput() }
             guard polled[2 * index].revents != 0 else { continue }
-            let bytes = Self.bytes(from: processes[index].output)
+            let bytes = Self.readBytes(from: processes[index].output)
             processes[index].buffer += bytes
             guard bytes.isEmpty else { continue }
             // The process ended, but its last error output may still be in the pipe.
@@ -120,13 +120,13 @@ public struct SimWorkerProcess {
 
     /// Reads from standard error, and returns whether there was any data.
     private mutating func readErrorOutput() -> Bool {
-        let bytes = Self.bytes(from: self.errors)
+        let bytes = Self.readBytes(from: self.errors)
         self.errorOutput += bytes.prefix(Self.errorOutputMax - self.errorOutput.count)
         return !bytes.isEmpty
     }
 
     /// Reads from a pipe, blocking if needed, and returns no bytes at its end.
-    private static func bytes(from file: Int32) -> [UInt8] {
+    private static func readBytes(from file: Int32) -> [UInt8] {
         [UInt8](unsafeUninitializedCapacity: 1 << 16) { buffer, count in
             count = max(0, Glibc.read(file, buffer.baseAddress, buffer.count))
         }
@@ -141,7 +141,7 @@ public struct SimWorkerProcess {
         if self.isOpen { try? self.child.kill(SIGTERM) }
         // Returns once nothing is left that could call back.
         while self.exit.status == nil { self.loop.run() }
-        self.closeAll()
+        self.closePipes()
     }
 
     /// The signal that ended it, if one did.

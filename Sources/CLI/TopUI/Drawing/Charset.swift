@@ -5,8 +5,8 @@ public enum Charset: Sendable {
     case unicode, ascii
 
     /// Converts text to this character set, and makes it safe to print.
-    func printable(_ text: String) -> String {
-        let line = CellText.sanitizedLine(text)
+    func makePrintable(_ text: String) -> String {
+        let line = TerminalText.sanitizedLine(text)
         guard self == .ascii, !line.utf8.allSatisfy({ $0 < 0x80 }) else { return line }
         return line.reduce(into: "") { $0 += $1.isASCII ? String($1) : Self.asciiFallback($1) }
     }

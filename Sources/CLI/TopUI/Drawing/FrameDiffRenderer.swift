@@ -1,7 +1,7 @@
 /// Converts frames to terminal output, sending only the changes since the previous frame.
 public struct FrameDiffRenderer {
     /// The frame on the terminal, or nil if its contents are unknown.
-    private var shown: Frame?
+    private var shown: ScreenBuffer?
     private let isColored: Bool
 
     public init(isColored: Bool) { self.isColored = isColored }
@@ -10,15 +10,15 @@ public struct FrameDiffRenderer {
     public mutating func invalidate() { self.shown = nil }
 
     /// Returns the output that displays a frame, which is empty if nothing changed.
-    public mutating func paint(_ frame: Frame) -> String {
+    public mutating func renderChanges(_ frame: ScreenBuffer) -> String {
         var text = ""
         let former = self.shown?.size == frame.size ? self.shown : nil
         if former == nil { text += "\u{1B}[0m\u{1B}[2J" }
         for row in frame.rows.indices {
             let before =
-                former?.rows[row] ?? [Cell](repeating: .blank, count: frame.size.columns)
+                former?.rows[row] ?? [ScreenCell](repeating: .blank, count: frame.size.columns)
             guard before != frame.rows[row] else { continue }
-            self.paint(frame.rows[row], over: before, row, &text)
+            self.renderRow(frame.rows[row], over: before, row: row, into: &text)
         }
         self.shown = frame
         return text
@@ -27,7 +27,7 @@ public struct FrameDiffRenderer {
     /// Cells that did not change are jumped over where that is shorter than writing them again.
     private static let gapMax = 8
 
-    private func paint(_ cells: [Cell], over before: [Cell], _ row: Int, _ text: inout String) {
+    private func renderRow(_ cells: [ScreenCell], over before: [ScreenCell], row: Int, into text: inout String) {
         var style = ScreenStyle.plain
         var column = 0
         var end = 0

@@ -22,27 +22,27 @@ struct ClusterHeadline {
     var text: String {
         let problems =
             self.impairedRegions
-            + [self.cut, self.quorums, self.clocks, self.functions, self.caches, self.waiting]
+            + [self.cutLinksText, self.lostQuorumText, self.clockSkewText, self.failingTriggersText, self.cacheProblemText, self.backlogText]
             .compactMap { $0 }
         let isCalm = problems.isEmpty && self.states.count > 1
-        return ([self.up] + problems + (isCalm ? [self.lagSummary] : [])).joined(separator: ", ") + "."
+        return ([self.regionsUpText] + problems + (isCalm ? [self.lagSummary] : [])).joined(separator: ", ") + "."
     }
 
     var style: ScreenStyle {
         if self.states.contains(where: { !$0.isServed }) { return ScreenStyle(tone: .bad, isBold: true) }
         let isWell =
-            self.states.allSatisfy { $0 == .up } && !self.isLate && self.clocks == nil
-            && self.functions == nil && self.caches == nil && self.quorums == nil
+            self.states.allSatisfy { $0 == .up } && !self.isLate && self.clockSkewText == nil
+            && self.failingTriggersText == nil && self.cacheProblemText == nil && self.lostQuorumText == nil
         return ScreenStyle(tone: isWell ? .good : .warning, isBold: true)
     }
 
     // MARK: Regions
 
     /// `3 regions up`, `2 of 3 regions up`.
-    private var up: String {
+    private var regionsUpText: String {
         let count = self.states.count
         let up = self.states.filter(\.isServed).count
-        return (up == count ? "" : "\(up) of ") + DisplayFormat.count(count, "region") + " up"
+        return (up == count ? "" : "\(up) of ") + DisplayFormat.pluralize(count, "region") + " up"
     }
 
     /// Phrases for the unhealthy regions, of which at most two are named.
@@ -52,13 +52,13 @@ struct ClusterHeadline {
         return all.prefix(2) + (all.count > 2 ? ["\(all.count - 2) more impaired"] : [])
     }
 
-    private var clocks: String? {
+    private var clockSkewText: String? {
         let faults = self.timeline.activeFaults.filter { $0.kind == "clock" }
         return faults.count > 1 ? "\(faults.count) clocks skewed" : faults.first?.title
     }
 
     /// `no quorum for orders in us-east-1`.
-    private var quorums: String? {
+    private var lostQuorumText: String? {
         let tables = self.sample.strong.filter { $0.voters.contains(where: \.lacksQuorum) }
         let regions = Set(tables.flatMap(\.voters).filter(\.lacksQuorum).map(\.region))
         guard let table = tables.first, let region = regions.first else { return nil }
@@ -68,16 +68,16 @@ struct ClusterHeadline {
     }
 
     /// A phrase for failing trigger functions, which block later changes.
-    private var functions: String? {
+    private var failingTriggersText: String? {
         let failing = self.sample.triggers.filter { $0.error != nil }
         guard failing.count < 2 else { return "\(failing.count) functions failing" }
         return failing.first.map { "\($0.function) failing on changes to \($0.table)" }
     }
 
     /// Caches that serve what their tables no longer hold, or else that lack nodes.
-    private var caches: String? {
+    private var cacheProblemText: String? {
         let stale = self.sample.caches.filter(\.isStale)
-        if let last = stale.max(by: { $0.left ?? .max < $1.left ?? .max }) {
+        if let last = stale.max(by: { $0.staleTimeRemaining ?? .max < $1.staleTimeRemaining ?? .max }) {
             let region = self.timeline.regions[last.region].name
             let who = stale.count > 1 ? "\(stale.count) caches serve" : "DAX in \(region) serves"
             return "\(who) stale items \(last.leftText)"
@@ -102,12 +102,12 @@ struct ClusterHeadline {
     }
 
     /// `replication cut us-east-1 ⇄ eu-west-1 for 0:41`.
-    private var cut: String? {
+    private var cutLinksText: String? {
         let lines = self.cutPairs
         guard let first = lines.first else { return nil }
-        let since = self.timeline.activeFaults.filter { fault in lines.contains { fault.mayExplainCut($0) } }
+        let since = self.timeline.activeFaults.filter { fault in lines.contains { fault.mayBlockReplication(between: $0) } }
             .map(\.from).min()
-        let span = since.map { " for " + TopNumberFormat.duration(self.now - min($0, self.now)) } ?? ""
+        let span = since.map { " for " + TopNumberFormat.formatDuration(self.now - min($0, self.now)) } ?? ""
         let names = self.timeline.regions.map(\.name)
         guard lines.count > 1 else {
             return "replication cut \(names[first.0]) ⇄ \(names[first.1])\(span)"
@@ -125,18 +125,18 @@ struct ClusterHeadline {
 
     private var isLate: Bool {
         let ages = self.sample.links.map { BoundedMetric(timeline: $0.oldest).number ?? 0 }
-        return !self.cutPairs.isEmpty || ages.contains { $0 > LagHistory.lateFrom }
+        return !self.cutPairs.isEmpty || ages.contains { $0 > LagSparkline.lateFrom }
     }
 
     /// `about 130 writes waiting for us-east-1`; it names a region if only that one is behind.
-    private var waiting: String? {
+    private var backlogText: String? {
         var count = self.unreplicated
         guard self.isLate, count != .exact(0) else { return nil }
         let backlogs = zip(self.timeline.links, self.sample.links).filter { $1.sharesTable }
         let late = backlogs.filter { _, link in
             let age = BoundedMetric(timeline: link.oldest).number ?? 0
             return BoundedMetric(timeline: link.behind).isPositive
-                && (link.state.isClosed || age > LagHistory.lateFrom)
+                && (link.state.isClosed || age > LagSparkline.lateFrom)
         }
         var destination = "to replicate"
         if let region = late.first?.0.to, late.allSatisfy({ $0.0.to == region }) {
@@ -145,7 +145,7 @@ struct ClusterHeadline {
                 .reduce(.exact(0), +)
         }
         guard count.isPositive else { return "backlog unknown" }
-        return "\(count.spelledOut()) write\(count.number == 1 ? "" : "s") waiting \(destination)"
+        return "\(count.describeInWords()) write\(count.number == 1 ? "" : "s") waiting \(destination)"
     }
 
     /// The number of writes that some region lacks.
@@ -156,7 +156,7 @@ struct ClusterHeadline {
             let queues = self.timeline.links.indices.filter {
                 self.timeline.links[$0].from == region && self.sample.links[$0].sharesTable
             }.map { BoundedMetric(timeline: self.sample.links[$0].behind) }
-            return queues.dropFirst().reduce(queues.first ?? .exact(0), BoundedMetric.greater)
+            return queues.dropFirst().reduce(queues.first ?? .exact(0), BoundedMetric.maximum)
         }.reduce(.exact(0), +)
     }
 
@@ -170,15 +170,15 @@ struct ClusterHeadline {
         }
         let steps: [UInt64] = [50, 100, 200, 300, 500, 1_000, 2_000, 5_000, 10_000]
         guard let step = steps.first(where: { slowest <= $0 * 1_000 }) else {
-            return "replication lag \(TopNumberFormat.lag(slowest))"
+            return "replication lag \(TopNumberFormat.formatLag(slowest))"
         }
-        return "replication lag within \(TopNumberFormat.lag(step * 1_000))"
+        return "replication lag within \(TopNumberFormat.formatLag(step * 1_000))"
     }
 }
 
-extension FaultBand {
+extension TimelineFault {
     /// Whether the fault may be what blocks replication between two regions.
-    fileprivate func mayExplainCut(_ line: (Int, Int)) -> Bool {
+    fileprivate func mayBlockReplication(between line: (Int, Int)) -> Bool {
         let ends = [line.0, line.1].filter { self.regions.contains($0) }.count
         return self.kind == "region-down"
             ? ends > 0

@@ -43,20 +43,20 @@ enum FaultHotkey: Character, CaseIterable {
     private static let clockBehind: Int64 = 2_000_000_000
 
     /// The fault that this key injects; nil if it does not apply to the selection.
-    func request(for selection: Selection, in timeline: TimelineMirror) -> FaultSpec? {
+    func makeFaultSpec(for selection: ScreenSelection, in timeline: TimelineMirror) -> FaultSpec? {
         switch selection {
         case .link(let link):
             let (from, to) = timeline.links[link]
-            return self.request(timeline.regions[from].name, timeline.regions[to].name, isRegion: false)
+            return self.makeFaultSpec(target: timeline.regions[from].name, peer: timeline.regions[to].name, isRegion: false)
         case .region(let region):
-            return self.request(timeline.regions[region].name, nil, isRegion: true)
+            return self.makeFaultSpec(target: timeline.regions[region].name, peer: nil, isRegion: true)
         case .node(let node):
-            return self.request(timeline.nodes[node].name, nil, isRegion: false)
+            return self.makeFaultSpec(target: timeline.nodes[node].name, peer: nil, isRegion: false)
         case .fault: return nil
         }
     }
 
-    private func request(_ name: String, _ other: String?, isRegion: Bool) -> FaultSpec? {
+    private func makeFaultSpec(target name: String, peer other: String?, isRegion: Bool) -> FaultSpec? {
         let (rest, isPair) = (other ?? "rest", other != nil)
         switch self {
         case .cut: return .partition(.init { ($0.a, $0.b) = (name, rest) })

@@ -19,11 +19,11 @@ struct FaultProbeResult {
     }
 
     /// Describes the measurement, followed by the earlier value if that fits.
-    func text(width: Int = .max) -> String {
+    func describe(maxWidth: Int = .max) -> String {
         let now = "\(self.what): \(self.outcome)"
         guard self.unverifiedReason == nil, self.before != self.after else { return now }
         let full = "\(now), before: \(self.before)"
-        return CellText.columns(of: full) <= width ? full : now
+        return TerminalText.displayWidth(of: full) <= maxWidth ? full : now
     }
 
     /// `nothing arrives (5 lost)`.

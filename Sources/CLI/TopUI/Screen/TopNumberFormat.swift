@@ -5,31 +5,31 @@ import JSON
 /// Formats rapidly changing numbers with as few digits as are useful.
 enum TopNumberFormat {
     /// `0`, `1,204`, `1.2M`.
-    static func count(_ value: UInt64) -> String {
+    static func formatCount(_ value: UInt64) -> String {
         guard value < 1_000_000 else { return "\(value / 1_000_000).\(value / 100_000 % 10)M" }
-        return DisplayFormat.grouped(value)
+        return DisplayFormat.groupThousands(value)
     }
 
     /// Rounds to two significant digits.
-    static func twoDigits(_ value: UInt64) -> UInt64 {
+    static func roundToTwoDigits(_ value: UInt64) -> UInt64 {
         var step: UInt64 = 1
         while value / step >= 100 { step *= 10 }
         return (value + min(step / 2, .max - value)) / step * step
     }
 
     /// Formats microseconds as `0.4 ms`, `81 ms`, `1.2 s`, `41 s` or `2:05`.
-    static func lag(_ value: UInt64) -> String {
+    static func formatLag(_ value: UInt64) -> String {
         switch value {
         case ..<1_000: "0.\(value / 100) ms"
         case ..<1_000_000: "\((value + 500) / 1_000) ms"
         case ..<10_000_000: "\(value / 1_000_000).\(value / 100_000 % 10) s"
         case ..<100_000_000: "\(value / 1_000_000) s"
-        default: self.duration(value)
+        default: self.formatDuration(value)
         }
     }
 
     /// `+0.1 ± 0.4 ms`, `-3000 ± 11 ms`, `+40 ± 1 s`; what rounding loses is within the error.
-    static func offset(_ offset: TimelineSample.Clocks.Offset) -> String {
+    static func formatClockOffset(_ offset: TimelineSample.ClockOffsets.Offset) -> String {
         let size = abs(offset.ahead)
         let most = max(size, offset.error)
         let step = most < 10_000 ? 100 : most < 10_000_000 ? 1_000 : 1_000_000
@@ -41,15 +41,15 @@ enum TopNumberFormat {
     }
 
     /// Formats microseconds as `0:41`, `12:05` or `1:02:03`.
-    static func duration(_ value: UInt64) -> String {
+    static func formatDuration(_ value: UInt64) -> String {
         let seconds = value / 1_000_000
-        func padded(_ number: UInt64) -> String { number < 10 ? "0\(number)" : "\(number)" }
-        let rest = padded(seconds % 60)
+        func zeroPadded(_ number: UInt64) -> String { number < 10 ? "0\(number)" : "\(number)" }
+        let rest = zeroPadded(seconds % 60)
         guard seconds >= 3_600 else { return "\(seconds / 60):\(rest)" }
-        return "\(seconds / 3_600):\(padded(seconds / 60 % 60)):\(rest)"
+        return "\(seconds / 3_600):\(zeroPadded(seconds / 60 % 60)):\(rest)"
     }
 
-    static func list(_ words: [String]) -> String {
+    static func formatList(_ words: [String]) -> String {
         guard words.count > 1, let last = words.last else { return words.first ?? "" }
         return words.dropLast().joined(separator: ", ") + " and " + last
     }
@@ -86,18 +86,18 @@ extension BoundedMetric {
     var isPositive: Bool { (self.number ?? 0) > 0 }
 
     /// Spells out the uncertainty: `12`, `at least 12`, `about 130` or `unknown`.
-    func spelledOut(_ format: (UInt64) -> String = TopNumberFormat.count) -> String {
+    func describeInWords(_ format: (UInt64) -> String = TopNumberFormat.formatCount) -> String {
         switch self {
         case .exact(let value): format(value)
         case .atLeast(0), .unknown: "unknown"
         case .atLeast(let value): "at least " + format(value)
-        case .atMost(let value): "about " + format(TopNumberFormat.twoDigits(value))
+        case .atMost(let value): "about " + format(TopNumberFormat.roundToTwoDigits(value))
         }
     }
 
     /// Returns the words if they fit the width, and otherwise `≥12` or `≤134`.
-    func text(fitting width: Int, _ format: (UInt64) -> String = TopNumberFormat.count) -> String {
-        let words = self.spelledOut(format)
+    func formatted(fitting width: Int, _ format: (UInt64) -> String = TopNumberFormat.formatCount) -> String {
+        let words = self.describeInWords(format)
         switch self {
         case .atLeast(let value) where value > 0 && words.count > width: return "≥" + format(value)
         case .atMost(let value) where words.count > width: return "≤" + format(value)

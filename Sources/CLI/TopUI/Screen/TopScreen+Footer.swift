@@ -3,14 +3,14 @@ import Dashboard
 // The footer: the keys that apply to the selection, and the result of the last action.
 
 extension TopScreen {
-    func drawFooter(_ frame: inout Frame) {
+    func drawFooter(_ frame: inout ScreenBuffer) {
         let row = self.size.rows - 2
         let isThere = self.selection.exists(in: self.timeline)
-        if let (text, style) = self.action?.line(now: self.now) {
-            frame.put(text, style, row: row, at: 1, width: self.size.columns - 2)
+        if let (text, style) = self.action?.statusLine(now: self.now) {
+            frame.draw(text, style, row: row, at: 1, width: self.size.columns - 2)
         } else if isThere, self.connection == .live {
-            let name = self.selection.name(in: self.timeline)
-            frame.put("Actions for \(name):", .dim, row: row, at: 1)
+            let name = self.selection.displayName(in: self.timeline)
+            frame.draw("Actions for \(name):", .dim, row: row, at: 1)
         }
         guard isThere, self.connection == .live else { return }
         let keys = self.keys
@@ -18,16 +18,16 @@ extension TopScreen {
         let isRoomy = wanted + (keys.count - 1) * 2 <= self.size.columns - 2
         var column = 1
         for (key, word) in keys {
-            column = frame.put(key, ScreenStyle(tone: .accent, isBold: true), row: row + 1, at: column)
-            column = frame.put(word, row: row + 1, at: column + 1) + (isRoomy ? 2 : 1)
+            column = frame.draw(key, ScreenStyle(tone: .accent, isBold: true), row: row + 1, at: column)
+            column = frame.draw(word, row: row + 1, at: column + 1) + (isRoomy ? 2 : 1)
         }
     }
 
     private var keys: [(key: String, word: String)] {
         var keys = FaultHotkey.allCases
-            .filter { $0.request(for: self.selection, in: self.timeline) != nil }
+            .filter { $0.makeFaultSpec(for: self.selection, in: self.timeline) != nil }
             .map { (key: String($0.rawValue), word: $0.word) }
-        if let fault = self.selection.fault(in: self.timeline) {
+        if let fault = self.selection.latestActiveFault(in: self.timeline) {
             keys.append(("h", "heal \(fault.id)"))
         }
         if !self.timeline.activeFaults.isEmpty { keys.append(("H", "all")) }
@@ -36,21 +36,21 @@ extension TopScreen {
 
     // MARK: Help
 
-    func drawHelp(_ frame: inout Frame) {
+    func drawHelp(_ frame: inout ScreenBuffer) {
         var row = 2
-        func line(_ key: String, _ text: String, _ frame: inout Frame) {
-            frame.put(key, ScreenStyle(tone: .accent, isBold: true), row: row, at: 3, width: 8)
-            frame.put(text, row: row, at: 12, width: self.size.columns - 13)
+        func drawHelpLine(_ key: String, _ text: String, _ frame: inout ScreenBuffer) {
+            frame.draw(key, ScreenStyle(tone: .accent, isBold: true), row: row, at: 3, width: 8)
+            frame.draw(text, row: row, at: 12, width: self.size.columns - 13)
             row += 1
         }
-        line("↑ ↓", "select a region, a link or a fault; Tab moves to the next list", &frame)
-        line("← →", "select one of a region's nodes", &frame)
+        drawHelpLine("↑ ↓", "select a region, a link or a fault; Tab moves to the next list", &frame)
+        drawHelpLine("← →", "select one of a region's nodes", &frame)
         row += 1
-        for key in FaultHotkey.allCases { line(String(key.rawValue), key.explanation, &frame) }
+        for key in FaultHotkey.allCases { drawHelpLine(String(key.rawValue), key.explanation, &frame) }
         row += 1
-        line("h", "heal the latest fault that affects the selection", &frame)
-        line("H", "heal all faults", &frame)
-        line("q", "quit (also Esc or Ctrl-C); the cluster keeps running", &frame)
+        drawHelpLine("h", "heal the latest fault that affects the selection", &frame)
+        drawHelpLine("H", "heal all faults", &frame)
+        drawHelpLine("q", "quit (also Esc or Ctrl-C); the cluster keeps running", &frame)
         row += 1
         var notes = [
             "Faults last until they are healed. A probe verifies each one.",
@@ -63,7 +63,7 @@ extension TopScreen {
             notes.insert("clocks  error in the lag from the clock offset between two hosts", at: 3)
         }
         for note in notes {
-            frame.put(note, .dim, row: row, at: 3, width: self.size.columns - 4)
+            frame.draw(note, .dim, row: row, at: 3, width: self.size.columns - 4)
             row += 1
         }
     }

@@ -4,81 +4,81 @@ import Dashboard
 // The links between regions, with their state and their current and past lag.
 
 extension TopScreen {
-    func drawLinks(in area: Area, _ frame: inout Frame) {
-        let grid = TopColumns(self.timeline, area)
+    func drawLinks(in area: ScreenArea, _ frame: inout ScreenBuffer) {
+        let grid = TopColumnLayout(self.timeline, area)
         let head = area.rows.lowerBound
         let height = area.rows.count - 1
         let links = self.orderedLinks(fitting: height)
         let title = links.count > height ? "REPLICATION, \(height) of \(links.count)" : "REPLICATION"
-        frame.put(title, .dim, row: head, at: grid.name)
-        frame.put("link", .dim, row: head, at: grid.link)
-        frame.put("lag", .dim, row: head, at: grid.lag - 8, width: 8, .right)
+        frame.draw(title, .dim, row: head, at: grid.name)
+        frame.draw("link", .dim, row: head, at: grid.link)
+        frame.draw("lag", .dim, row: head, at: grid.lag - 8, width: 8, .right)
         let backlog = grid.backlogWidth < 14 ? "waiting" : "writes waiting"
-        frame.put(backlog, .dim, row: head, at: grid.lag + 1, width: grid.backlogWidth, .right)
-        self.drawClocks("clocks", .dim, head, grid, &frame)
+        frame.draw(backlog, .dim, row: head, at: grid.lag + 1, width: grid.backlogWidth, .right)
+        self.drawClockOffset("clocks", style: .dim, row: head, grid: grid, &frame)
         let spans = ["lag, last \(grid.span)", "last \(grid.span)"]
         let span = spans.first { $0.count <= grid.barCount } ?? ""
-        frame.put(span, .dim, row: head, at: grid.bars, width: grid.barCount)
+        frame.draw(span, .dim, row: head, at: grid.bars, width: grid.barCount)
         let selected = links.firstIndex { self.selection == .link($0) } ?? 0
         let shown = ListViewport(count: links.count, height: height, keeping: selected)
         for (row, index) in zip((head + 1)..., shown.range) {
-            self.drawLink(links[index], row, grid, &frame)
-            if self.selection == .link(links[index]) { self.highlightRow(row, area, &frame) }
+            self.drawLink(links[index], row: row, grid: grid, &frame)
+            if self.selection == .link(links[index]) { self.highlightRow(row, in: area, &frame) }
         }
     }
 
     /// The links in display order.
     var shownLinks: [Int] {
-        self.orderedLinks(fitting: Layout(self, rows: self.bodyRows).links.rows.count - 1)
+        self.orderedLinks(fitting: ScreenLayout(self, rows: self.bodyRows).links.rows.count - 1)
     }
 
     /// Returns the links in order, with unhealthy ones first if not all fit.
     private func orderedLinks(fitting height: Int) -> [Int] {
         let all = Array(self.timeline.links.indices)
         guard all.count > height, let sample = self.timeline.last else { return all }
-        func isUnhealthy(_ route: Int) -> Bool {
+        func isLinkUnhealthy(_ route: Int) -> Bool {
             sample.links[route].state.style != .dim
-                || (sample.links[route].effectiveLag.number ?? 0) > LagHistory.lateFrom
+                || (sample.links[route].effectiveLag.number ?? 0) > LagSparkline.lateFrom
         }
-        return all.filter(isUnhealthy) + all.filter { !isUnhealthy($0) }
+        return all.filter(isLinkUnhealthy) + all.filter { !isLinkUnhealthy($0) }
     }
 
-    private func drawLink(_ route: Int, _ row: Int, _ grid: TopColumns, _ frame: inout Frame) {
+    private func drawLink(_ route: Int, row: Int, grid: TopColumnLayout, _ frame: inout ScreenBuffer) {
         let (from, to) = self.timeline.links[route]
-        frame.put(self.timeline.regions[from].name, row: row, at: grid.name)
+        frame.draw(self.timeline.regions[from].name, row: row, at: grid.name)
         let arrow: Character = self.charset == .unicode ? "→" : ">"
-        frame.put(arrow, .dim, row: row, at: grid.target - 2)
-        frame.put(self.timeline.regions[to].name, row: row, at: grid.target)
+        frame.draw(arrow, .dim, row: row, at: grid.target - 2)
+        frame.draw(self.timeline.regions[to].name, row: row, at: grid.target)
         guard let state = self.timeline.last?.links[route] else { return }
         if state.state == .unused {
-            frame.put("no shared table", .dim, row: row, at: grid.link)
+            frame.draw("no shared table", .dim, row: row, at: grid.link)
         } else if state.sharesTable {
-            self.drawReplication(state, row, grid, &frame)
+            self.drawReplicationStatus(state, row: row, grid: grid, &frame)
         } else {
-            let end = frame.put(state.state.rawValue, state.state.style, row: row, at: grid.link)
-            frame.put(", no shared table", .dim, row: row, at: end, width: grid.behind - end)
+            let end = frame.draw(state.state.rawValue, state.state.style, row: row, at: grid.link)
+            frame.draw(", no shared table", .dim, row: row, at: end, width: grid.behind - end)
         }
         let offset = self.timeline.last?.clocks?.offset(from: from, to: to)
         let style: ScreenStyle = offset?.isCertain == true ? .warning : .dim
-        self.drawClocks(offset.map(TopNumberFormat.offset) ?? "–", style, row, grid, &frame)
-        let bars = LagHistory.bars(of: route, in: self.timeline, width: grid.barCount)
+        self.drawClockOffset(offset.map(TopNumberFormat.formatClockOffset) ?? "–", style: style, row: row, grid: grid, &frame)
+        let bars = LagSparkline.makeBars(for: route, in: self.timeline, width: grid.barCount)
         for (index, bar) in bars.enumerated() {
-            let (character, style) = self.character(of: bar)
-            frame.put(character, style, row: row, at: grid.bars + index)
+            let (character, style) = self.barGlyph(for: bar)
+            frame.draw(character, style, row: row, at: grid.bars + index)
         }
     }
 
     /// Draws the state, lag and backlog of a link whose regions share a table.
-    private func drawReplication(_ route: TimelineSample.RegionLink, _ row: Int, _ grid: TopColumns, _ frame: inout Frame)
+    private func drawReplicationStatus(_ route: TimelineSample.RegionLink, row: Int, grid: TopColumnLayout, _ frame: inout ScreenBuffer)
     {
-        let start = frame.put(route.state.rawValue, route.state.style, row: row, at: grid.link)
+        let start = frame.draw(route.state.rawValue, route.state.style, row: row, at: grid.link)
         let lag = route.effectiveLag
-        let isLate = (lag.number ?? 0) > LagHistory.lateFrom
+        let isLate = (lag.number ?? 0) > LagSparkline.lateFrom
         let backlog = BoundedMetric(timeline: route.behind)
         // Lag is measured on changes, so a link that carries none has no lag.
         let isIdle = lag == .unknown && backlog == .exact(0)
-        frame.put(
-            isIdle ? "idle" : lag.text(fitting: grid.lag - start - 2, TopNumberFormat.lag),
+        frame.draw(
+            isIdle ? "idle" : lag.formatted(fitting: grid.lag - start - 2, TopNumberFormat.formatLag),
             lag == .unknown ? .dim : isLate ? .warning : .plain,
             row: row,
             at: start,
@@ -86,8 +86,8 @@ extension TopScreen {
             .right
         )
         let isCaughtUp = backlog == .exact(0) && grid.backlogWidth >= 9
-        frame.put(
-            isCaughtUp ? "caught up" : backlog.text(fitting: grid.backlogWidth),
+        frame.draw(
+            isCaughtUp ? "caught up" : backlog.formatted(fitting: grid.backlogWidth),
             backlog.isPositive ? isLate ? .warning : .plain : .dim,
             row: row,
             at: grid.lag + 1,
@@ -96,18 +96,18 @@ extension TopScreen {
         )
     }
 
-    private func drawClocks(
+    private func drawClockOffset(
         _ text: String,
-        _ style: ScreenStyle,
-        _ row: Int,
-        _ grid: TopColumns,
-        _ frame: inout Frame
+        style: ScreenStyle,
+        row: Int,
+        grid: TopColumnLayout,
+        _ frame: inout ScreenBuffer
     ) {
         guard let end = grid.clocks else { return }
-        frame.put(text, style, row: row, at: grid.behind, width: end - grid.behind, .right)
+        frame.draw(text, style, row: row, at: grid.behind, width: end - grid.behind, .right)
     }
 
-    private func character(of bar: LagHistory.Bar) -> (Character, ScreenStyle) {
+    private func barGlyph(for bar: LagSparkline.Bar) -> (Character, ScreenStyle) {
         switch bar {
         case .none: (" ", .plain)
         case .quiet: (self.charset == .unicode ? "·" : " ", .dim)

@@ -18,13 +18,13 @@ public struct TopScreen: Sendable {
 
     public var timeline: TimelineMirror
     public var size: ScreenSize
-    public var selection = Selection.region(0)
+    public var selection = ScreenSelection.region(0)
     /// The current time on the timeline's clock, in microseconds.
     public var now: UInt64
     public var connection = ConnectionState.live
     public var page = Page.cluster
     /// The most recent action.
-    public var action: TopAction?
+    public var action: HotkeyAction?
     public var charset = Charset.unicode
     /// The offset from UTC in seconds, or nil for the local time zone.
     public var timeZone: Int?
@@ -45,7 +45,7 @@ public struct TopScreen: Sendable {
     static let columnsWide = 150
 
     /// Returns a non-interactive screen that is tall enough for all its content.
-    public static func snapshot(_ timeline: TimelineMirror, columns: Int, charset: Charset) -> TopScreen {
+    public static func makeStaticScreen(_ timeline: TimelineMirror, columns: Int, charset: Charset) -> TopScreen {
         let lists = [
             timeline.regions.count, timeline.links.count, timeline.activeFaults.reduce(0) { $0 + $1.proof.count + 1 },
         ]
@@ -63,10 +63,10 @@ public struct TopScreen: Sendable {
         return screen
     }
 
-    public var frame: Frame {
-        var frame = Frame(self.size, self.charset)
+    public var frame: ScreenBuffer {
+        var frame = ScreenBuffer(self.size, self.charset)
         guard self.isLargeEnough else {
-            self.drawTooSmall(&frame)
+            self.drawTooSmallNotice(&frame)
             return frame
         }
         self.drawTitle(&frame)
@@ -74,14 +74,14 @@ public struct TopScreen: Sendable {
             self.drawHelp(&frame)
             return frame
         }
-        self.drawState(&frame)
-        let layout = Layout(self, rows: self.bodyRows)
+        self.drawHeadline(&frame)
+        let layout = ScreenLayout(self, rows: self.bodyRows)
         self.drawRegions(in: layout.regions, &frame)
         self.drawCaches(in: layout.caches, &frame)
         self.drawStatusLines(in: layout.statusLines, &frame)
         self.drawLinks(in: layout.links, &frame)
-        self.drawChart(in: layout.chart, &frame)
-        let rest = self.drawFaults(in: layout.rest, &frame)
+        self.drawLagChart(in: layout.chart, &frame)
+        let rest = self.drawFaults(in: layout.faultsAndEvents, &frame)
         self.drawEvents(in: rest, &frame)
         if self.connection != .live {
             // Dim the data, because it may be out of date.
@@ -96,66 +96,66 @@ public struct TopScreen: Sendable {
     /// The rows between the header and the footer.
     var bodyRows: Range<Int> { 3..<max(self.size.rows, Self.sizeMin.rows) - (self.isStatic ? 0 : 2) }
 
-    private func drawTooSmall(_ frame: inout Frame) {
+    private func drawTooSmallNotice(_ frame: inout ScreenBuffer) {
         let (min, size) = (Self.sizeMin, self.size)
         let lines = [
             "atoll top needs \(min.columns) × \(min.rows).",
             "This is \(size.columns) × \(size.rows).",
             "q quits",
         ]
-        for (row, line) in lines.enumerated() { frame.put(line, row: row, at: 0) }
+        for (row, line) in lines.enumerated() { frame.draw(line, row: row, at: 0) }
     }
 
     // MARK: The head
 
-    private func drawTitle(_ frame: inout Frame) {
+    private func drawTitle(_ frame: inout ScreenBuffer) {
         let right = self.size.columns - 1
-        var end = frame.put(self.timeline.title, .bold, row: 0, at: 1)
+        var end = frame.draw(self.timeline.title, .bold, row: 0, at: 1)
         if let sample = self.timeline.last {
-            end = frame.put("up \(TopNumberFormat.duration(self.now))", .dim, row: 0, at: end + 3)
-            let count = sample.conflicts.map(TopNumberFormat.count) ?? "–"
+            end = frame.draw("up \(TopNumberFormat.formatDuration(self.now))", .dim, row: 0, at: end + 3)
+            let count = sample.conflicts.map(TopNumberFormat.formatCount) ?? "–"
             let style: ScreenStyle = (sample.conflicts ?? 0) > 0 ? .warning : .dim
             let noun = sample.conflicts == 1 ? "conflict" : "conflicts"
-            end = frame.put("\(count) \(noun)", style, row: 0, at: end + 3)
+            end = frame.draw("\(count) \(noun)", style, row: 0, at: end + 3)
         }
         let keys = self.isStatic ? "" : self.page == .help ? "Esc back" : "? help   q quit"
-        let text = [self.timeOfDay(self.now), keys].filter { !$0.isEmpty }.joined(separator: "   ")
-        frame.put(text, .dim, row: 0, at: end + 3, width: right - end - 3, .right)
+        let text = [self.formatTimeOfDay(self.now), keys].filter { !$0.isEmpty }.joined(separator: "   ")
+        frame.draw(text, .dim, row: 0, at: end + 3, width: right - end - 3, .right)
     }
 
     /// Draws the headline in two reserved lines, so that nothing below it moves.
-    private func drawState(_ frame: inout Frame) {
-        let (text, style) = self.state
+    private func drawHeadline(_ frame: inout ScreenBuffer) {
+        let (text, style) = self.headline
         let width = self.size.columns - 2
-        for (index, line) in CellText.wrapped(text, at: width, lines: 2).enumerated() {
-            frame.put(line, style, row: 1 + index, at: 1, width: width)
+        for (index, line) in TerminalText.wrapped(text, at: width, lines: 2).enumerated() {
+            frame.draw(line, style, row: 1 + index, at: 1, width: width)
         }
     }
 
-    private var state: (String, ScreenStyle) {
+    private var headline: (String, ScreenStyle) {
         guard let last = self.timeline.last,
             let sentence = ClusterHeadline(self.timeline, now: self.now)
         else { return ("Waiting for data from the cluster.", .warning) }
-        let ago = TopNumberFormat.duration(self.now - min(last.at, self.now))
+        let ago = TopNumberFormat.formatDuration(self.now - min(last.at, self.now))
         switch self.connection {
         case .live:
             return (sentence.text, sentence.style)
         case .silent:
             let text =
-                "No response from the cluster since \(self.timeOfDay(last.at)) (\(ago) ago). Showing "
+                "No response from the cluster since \(self.formatTimeOfDay(last.at)) (\(ago) ago). Showing "
                 + "its last known state."
             return (text, ScreenStyle(tone: .bad, isBold: true))
         case .ended:
             let text =
-                "The cluster has stopped. Showing its state at \(self.timeOfDay(last.at)). "
+                "The cluster has stopped. Showing its state at \(self.formatTimeOfDay(last.at)). "
                 + (self.isStatic ? "" : "Press q to quit, or wait for it to restart.")
             return (text, ScreenStyle(tone: .bad, isBold: true))
         }
     }
 
     /// Formats a timeline time as `14:03:12`.
-    func timeOfDay(_ time: UInt64) -> String {
-        guard let began = self.timeline.beganAtMilliseconds else { return TopNumberFormat.duration(time) }
-        return TopClock.text(milliseconds: began + time / 1_000, timeZone: self.timeZone)
+    func formatTimeOfDay(_ time: UInt64) -> String {
+        guard let began = self.timeline.beganAtMilliseconds else { return TopNumberFormat.formatDuration(time) }
+        return TimeOfDayFormat.format(milliseconds: began + time / 1_000, timeZone: self.timeZone)
     }
 }

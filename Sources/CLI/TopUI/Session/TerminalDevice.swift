@@ -20,15 +20,15 @@ import Glibc
     /// Configures the terminal, and on later calls redoes only what a shell may have undone.
     func enterFullScreen() {
         if self.restorer == nil { self.restorer = TerminalRestorer.start(self.modes, on: self.loop) }
-        self.modes.enter(STDIN_FILENO)
+        self.modes.enableCbreak(on: STDIN_FILENO)
         self.renderer.invalidate()
         if !self.isEntered { _ = self.write(TerminalModes.enterText) }
         self.isEntered = true
     }
 
-    func restore() {
+    func leaveFullScreen() {
         _ = self.write(TerminalModes.leaveText)
-        self.modes.leave(STDIN_FILENO)
+        self.modes.restore(on: STDIN_FILENO)
         self.isEntered = false
         // Kill the helper last, because it is needed until the terminal is restored.
         try? self.restorer?.kill(SIGKILL)
@@ -36,17 +36,17 @@ import Glibc
     }
 
     /// Forces a full repaint, because another program may have written to the terminal.
-    func invalidate() { self.renderer.invalidate() }
+    func forceRepaint() { self.renderer.invalidate() }
 
     /// Displays a frame, and returns false if the terminal is gone.
-    func show(_ frame: Frame) -> Bool { self.write(self.renderer.paint(frame)) }
+    func drawFrame(_ frame: ScreenBuffer) -> Bool { self.write(self.renderer.renderChanges(frame)) }
 
     private func write(_ text: String) -> Bool {
         text.isEmpty || Files.write(Array(text.utf8), to: STDOUT_FILENO)
     }
 
     /// Keys that were pressed; nil when the terminal is gone.
-    func readKeys() -> [Key]? {
+    func readKeys() -> [KeyPress]? {
         var bytes: [UInt8] = []
         repeat {
             var part = [UInt8](repeating: 0, count: 256)
@@ -54,11 +54,11 @@ import Glibc
             guard count > 0 else { return count < 0 && errno == EINTR ? [] : nil }
             bytes += part.prefix(count)
             // The rest of a sequence follows at once; the key Escape stays alone.
-        } while Key.endsMidSequence(bytes) && self.hasMore(withinMilliseconds: 25)
-        return Key.parse(bytes)
+        } while KeyPress.endsInPartialEscape(bytes) && self.hasInput(withinMilliseconds: 25)
+        return KeyPress.parse(bytes)
     }
 
-    private func hasMore(withinMilliseconds timeout: Int32) -> Bool {
+    private func hasInput(withinMilliseconds timeout: Int32) -> Bool {
         var entry = pollfd(fd: STDIN_FILENO, events: Int16(POLLIN), revents: 0)
         return poll(&entry, 1, timeout) > 0
     }

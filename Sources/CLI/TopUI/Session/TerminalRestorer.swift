@@ -15,7 +15,7 @@ enum TerminalRestorer {
 
     /// Runs the helper, whose standard input closes when the view's process ends.
     static func run(_ command: ParsedCommand) -> Int32 {
-        guard let modes = command.value("--modes").flatMap({ TerminalModes(text: $0) }) else {
+        guard let modes = command.optionValue("--modes").flatMap({ TerminalModes(text: $0) }) else {
             return ExitCode.usageError
         }
         for number in [SIGHUP, SIGINT, SIGTERM, SIGTTOU, SIGPIPE] { _ = signal(number, SIG_IGN) }
@@ -25,7 +25,7 @@ enum TerminalRestorer {
         // Most shells set their own modes as soon as the view exits. Let the shell go first,
         // because a concurrent change would corrupt them.
         _ = poll(nil, 0, Self.shellMilliseconds)
-        modes.leaveIfEntered(STDOUT_FILENO)
+        modes.restoreIfUnchanged(on: STDOUT_FILENO)
         return ExitCode.success
     }
 }

@@ -41,7 +41,7 @@ public struct TopState: Sendable {
     }
 
     /// Applies an event of the live timeline, and returns false if it is not understood.
-    public mutating func handleEvent(_ name: String, _ json: JSONValue) -> Bool {
+    public mutating func handleTimelineEvent(_ name: String, data json: JSONValue) -> Bool {
         let began = self.screen.timeline.beganAtMilliseconds
         guard self.screen.timeline.apply(event: name, data: json) else { return false }
         // A restarted cluster has a new clock and no record of the action.
@@ -53,7 +53,7 @@ public struct TopState: Sendable {
 
     public mutating func handleResponse(to action: Int, status: Int, body json: JSONValue) {
         guard action == self.actionNumber else { return }
-        self.screen.action?.complete(status: status, body: json)
+        self.screen.action?.handleResponse(status: status, body: json)
     }
 
     public mutating func handleFailure(of action: Int, reason: String) {
@@ -63,7 +63,7 @@ public struct TopState: Sendable {
 
     // MARK: Keys
 
-    public mutating func handleKey(_ key: Key) -> Effect? {
+    public mutating func handleKey(_ key: KeyPress) -> Effect? {
         switch key {
         case .interrupt: return .quit
         case .escape:
@@ -79,8 +79,8 @@ public struct TopState: Sendable {
         case .pageDown: self.moveSelection(by: 10)
         case .left: self.moveHorizontally(by: -1)
         case .right: self.moveHorizontally(by: 1)
-        case .tab: self.nextList(by: 1)
-        case .backTab: self.nextList(by: -1)
+        case .tab: self.switchList(by: 1)
+        case .backTab: self.switchList(by: -1)
         }
         return nil
     }
@@ -96,34 +96,34 @@ public struct TopState: Sendable {
         guard self.screen.connection == .live, selection.exists(in: timeline) else {
             return self.rejectAction(String(character), reason: "the cluster is not responding")
         }
-        let name = selection.name(in: timeline)
+        let name = selection.displayName(in: timeline)
         switch character {
-        case "H": return self.startAction("heal all", SupervisorAPI.heal, HealRequest())
+        case "H": return self.startAction("heal all", route: SupervisorAPI.heal, request: HealRequest())
         case "h":
-            guard let fault = selection.fault(in: timeline) else {
+            guard let fault = selection.latestActiveFault(in: timeline) else {
                 return self.rejectAction("heal \(name)", reason: "no active fault affects it")
             }
-            return self.startAction("heal \(fault.id)", SupervisorAPI.heal, .init { $0.id = fault.id })
+            return self.startAction("heal \(fault.id)", route: SupervisorAPI.heal, request: .init { $0.id = fault.id })
         default:
             guard let key = FaultHotkey(rawValue: character) else {
                 return self.rejectAction(String(character), reason: "no such key; ? shows all")
             }
-            guard let spec = key.request(for: selection, in: timeline) else {
+            guard let spec = key.makeFaultSpec(for: selection, in: timeline) else {
                 return self.rejectAction("\(key.word) \(name)", reason: "not available for this selection")
             }
-            return self.startAction("\(key.word) \(name)", SupervisorAPI.injectFault, FaultRequest(spec))
+            return self.startAction("\(key.word) \(name)", route: SupervisorAPI.injectFault, request: FaultRequest(spec))
         }
     }
 
     private mutating func startAction<Request, Response>(
         _ text: String,
-        _ route: Route<Request, Response>,
-        _ request: Request
+        route: Route<Request, Response>,
+        request: Request
     ) -> Effect? {
         // A key that is held down sends only one request.
         if let action = self.screen.action, action.state == .pending, action.text == text { return nil }
         self.actionNumber += 1
-        self.screen.action = TopAction(text: text, requestedAt: self.screen.now)
+        self.screen.action = HotkeyAction(text: text, requestedAt: self.screen.now)
         let body = JSONValue(encoding: request)
         return .request(
             method: route.method.name,
@@ -135,14 +135,14 @@ public struct TopState: Sendable {
 
     private mutating func rejectAction(_ text: String, reason: String) -> Effect? {
         self.actionNumber += 1
-        self.screen.action = TopAction(text: text, requestedAt: self.screen.now, state: .rejected(reason))
+        self.screen.action = HotkeyAction(text: text, requestedAt: self.screen.now, state: .rejected(reason))
         return nil
     }
 
     // MARK: Selection
 
     /// The selectable lists, from top to bottom.
-    private var lists: [[Selection]] {
+    private var lists: [[ScreenSelection]] {
         let timeline = self.screen.timeline
         return [
             timeline.regions.indices.map { .region($0) },
@@ -152,20 +152,20 @@ public struct TopState: Sendable {
     }
 
     /// The selected row, which for a node is its region's.
-    private var line: Selection {
+    private var selectedRow: ScreenSelection {
         guard case .node(let node) = self.screen.selection else { return self.screen.selection }
         return .region(self.screen.timeline.nodes[node].region)
     }
 
     private mutating func moveSelection(by step: Int) {
         let all = self.lists.flatMap { $0 }
-        guard let index = all.firstIndex(of: self.line) else { return self.resetSelection() }
+        guard let index = all.firstIndex(of: self.selectedRow) else { return self.resetSelection() }
         self.screen.selection = all[max(0, min(index + step, all.count - 1))]
     }
 
-    private mutating func nextList(by step: Int) {
+    private mutating func switchList(by step: Int) {
         let lists = self.lists
-        guard let index = lists.firstIndex(where: { $0.contains(self.line) }) else {
+        guard let index = lists.firstIndex(where: { $0.contains(self.selectedRow) }) else {
             return self.resetSelection()
         }
         self.screen.selection = lists[(index + step + lists.count) % lists.count][0]
@@ -173,8 +173,8 @@ public struct TopState: Sendable {
 
     /// Moves the selection between a region and its nodes.
     private mutating func moveHorizontally(by step: Int) {
-        guard case .region(let region) = self.line else { return }
-        let choices = [self.line] + self.screen.timeline.nodes(of: region).map { Selection.node($0) }
+        guard case .region(let region) = self.selectedRow else { return }
+        let choices = [self.selectedRow] + self.screen.timeline.nodes(of: region).map { ScreenSelection.node($0) }
         guard let index = choices.firstIndex(of: self.screen.selection) else { return }
         self.screen.selection = choices[max(0, min(index + step, choices.count - 1))]
     }

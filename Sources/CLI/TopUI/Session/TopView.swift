@@ -39,22 +39,22 @@ import JSON
         for number in [SIGINT, SIGTERM, SIGHUP] { try self.loop.onSignal(number) { self.quit() } }
         try self.loop.onSignal(SIGWINCH) { self.resize() }
         try self.loop.onSignal(SIGTSTP) {
-            self.terminal.restore()
+            self.terminal.leaveFullScreen()
             // This returns when the shell resumes the process, and nothing may be drawn until then.
             Self.suspendProcess()
-            self.resume()
+            self.resumeAfterSuspend()
         }
-        try self.loop.onSignal(SIGCONT) { self.resume() }
+        try self.loop.onSignal(SIGCONT) { self.resumeAfterSuspend() }
         let input = try self.loop.onInput(STDIN_FILENO) { self.readKeys() }
         self.terminal.enterFullScreen()
-        self.subscribe()
-        let timer = self.loop.timer(afterNanoseconds: 0, everyNanoseconds: Self.interval) {
+        self.subscribeToTimeline()
+        let timer = self.loop.startTimer(afterNanoseconds: 0, everyNanoseconds: Self.interval) {
             self.tick()
         }
         await withCheckedContinuation { self.end = $0 }
         timer.cancel()
         input.close()
-        self.terminal.restore()
+        self.terminal.leaveFullScreen()
     }
 
     /// Suspends the process with the default action of SIGTSTP.
@@ -67,7 +67,7 @@ import JSON
         sigaction(SIGTSTP, &former, nil)
     }
 
-    private func resume() {
+    private func resumeAfterSuspend() {
         self.terminal.enterFullScreen()
         self.resize()
     }
@@ -91,53 +91,53 @@ import JSON
 
     private func draw() {
         guard self.end != nil else { return }
-        if !self.terminal.show(self.state.screen.frame) { self.quit() }
+        if !self.terminal.drawFrame(self.state.screen.frame) { self.quit() }
     }
 
     private func resize() {
         if let size = TerminalDevice.size { self.state.resized(to: size) }
-        self.terminal.invalidate()
+        self.terminal.forceRepaint()
         self.draw()
     }
 
     // MARK: The cluster
 
     /// Subscribes to the live timeline's server-sent events, reconnecting whenever they end.
-    private func subscribe() {
+    private func subscribeToTimeline() {
         let port = self.cluster.controlPort
         self.loop.connect(port: port) { result in
             guard case .success(let tcp) = result else { return self.scheduleReconnect() }
-            var events = ServerSentEvents()
+            var events = ServerSentEventParser()
             tcp.onRead = { bytes in
-                for event in events.read(bytes) {
+                for event in events.parseEvents(from: bytes) {
                     guard let data = try? JSONValue(parsing: event.data) else { continue }
-                    self.handleEvent(event.name, data)
+                    self.handleTimelineEvent(event.name, data: data)
                 }
                 if events.isRejected { tcp.abort() }
             }
             tcp.onClose = { _ in self.scheduleReconnect() }
             let target = "/v1/film/live?every=\(Self.interval / 1_000_000)"
-            tcp.write(HTTPRequestBuilder.control("GET", target, host: "127.0.0.1:\(port)").bytes())
+            tcp.write(HTTPRequestBuilder.controlRequest("GET", target, host: "127.0.0.1:\(port)").serialize())
         }
     }
 
     private func scheduleReconnect() {
-        self.loop.timer(afterNanoseconds: Self.retryAfter) { self.reconnect() }
+        self.loop.startTimer(afterNanoseconds: Self.retryAfter) { self.reconnect() }
     }
 
     /// Reconnects if the cluster's directory shows that it is still running.
     private func reconnect() {
         do throws(ClusterError) {
-            self.cluster = try ClusterDirectory.running(named: self.cluster.name)
-            self.subscribe()
+            self.cluster = try ClusterDirectory.runningCluster(named: self.cluster.name)
+            self.subscribeToTimeline()
         } catch {
             self.state.connectionChanged(to: .ended)
             self.scheduleReconnect()
         }
     }
 
-    private func handleEvent(_ name: String, _ data: JSONValue) {
-        guard self.state.handleEvent(name, data) else { return }
+    private func handleTimelineEvent(_ name: String, data: JSONValue) {
+        guard self.state.handleTimelineEvent(name, data: data) else { return }
         guard name == "film" || name == "moment" else {
             // Show a new fault immediately.
             if name == "fault" { self.draw() }
@@ -156,7 +156,7 @@ import JSON
         for key in keys {
             switch self.state.handleKey(key) {
             case .quit: return self.quit()
-            case .redraw: self.terminal.invalidate()
+            case .redraw: self.terminal.forceRepaint()
             case .request(let method, let target, let body, let action):
                 self.sendRequest(method: method, target: target, body: body, action: action)
             case nil: break
@@ -173,7 +173,7 @@ import JSON
             body: body,
             timeoutMilliseconds: Self.timeoutMilliseconds
         )
-        MainLoop.start {
+        MainLoop.startTask {
             switch await self.http.send(request) {
             case .success(let response):
                 self.state.handleResponse(to: action, status: response.status, body: response.json ?? .null)

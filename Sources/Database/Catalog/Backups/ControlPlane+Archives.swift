@@ -4,9 +4,9 @@ public import Primitives
 
 /// Handles the backup manager's requests to archive tables and to create tables for loading.
 extension ControlPlane {
-    func decide(_ operation: ArchiveOperation) throws(ServiceError) -> Decision {
+    func planArchiveOperation(_ operation: ArchiveOperation) throws(ServiceError) -> OperationPlan {
         switch operation {
-        case .setArchive(let known, let archive): return try self.setArchive(archive, of: try self.table(known))
+        case .setArchive(let known, let archive): return try self.setArchive(archive, of: try self.requireTable(matching: known))
         case .list:
             let tables = self.catalog.tables.compactMap { table in
                 let id = { table.resourceID(in: self.regionName).text }
@@ -14,7 +14,7 @@ extension ControlPlane {
                     ArchivedTable(.init(name: table.name, id: id()), $0, version: table.version)
                 }
             }
-            return .respond(.archives(tables))
+            return .respond(.archiveList(tables))
         case .beginLoad(let request, let load):
             let present = self.catalog.table(named: request.table)
             guard let present, present.options.load?.job == load.job else {
@@ -22,16 +22,16 @@ extension ControlPlane {
             }
             return .respond(.tableChanged(self.description(of: present)))
         case .endLoad(let known, let placing):
-            return try self.endLoad(of: try self.table(known), placing)
+            return try self.finishLoad(of: try self.requireTable(matching: known), placementVersion: placing)
         case .abandonLoad(let known):
-            let table = try self.table(known)
+            let table = try self.requireTable(matching: known)
             // A table that already serves clients must not be deleted.
             guard table.options.load != nil else { return .respond(.acknowledged) }
-            return .propose(self.reconciler.deleteCommand(for: table), table: table.name)
+            return .propose(self.reconciler.makeDeleteCommand(for: table), table: table.name)
         }
     }
 
-    private func table(_ known: TableNameAndID) throws(ServiceError) -> TableRecord {
+    private func requireTable(matching known: TableNameAndID) throws(ServiceError) -> TableRecord {
         let table = try self.table(named: known.name)
         guard table.resourceID(in: self.regionName).text == known.id else {
             throw .tableNotFound(known.name)
@@ -40,10 +40,10 @@ extension ControlPlane {
     }
 
     private func setArchive(_ archive: TableArchive?, of table: TableRecord) throws(ServiceError)
-        -> Decision
+        -> OperationPlan
     {
         guard table.options.archive != archive else { return .respond(.acknowledged) }
-        guard archive == nil || table.serves(in: self.catalog.region) else {
+        guard archive == nil || table.isServing(in: self.catalog.region) else {
             throw .tableInUse(table.name, self.description(of: table).status)
         }
         var next = table
@@ -51,7 +51,7 @@ extension ControlPlane {
         return self.proposeChange(table, to: next, response: .acknowledged)
     }
 
-    private func endLoad(of table: TableRecord, _ placing: UInt64?) throws(ServiceError) -> Decision
+    private func finishLoad(of table: TableRecord, placementVersion placing: UInt64?) throws(ServiceError) -> OperationPlan
     {
         guard table.isBeingLoaded else { return .respond(.acknowledged) }
         guard placing == nil || placing == self.catalog.placementVersion(of: table.id) else {

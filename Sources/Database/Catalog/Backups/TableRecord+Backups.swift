@@ -16,43 +16,43 @@ extension TableRecord {
         return self.status == .deleting || self.global?.status(of: region) == .deleting
     }
 
-    /// `TableId`.
+    /// Returns the `TableId` that DescribeTable reports in a region.
     public func resourceID(in region: String) -> ResourceID {
         ResourceID(of: "\(region)/\(self.name)/\(self.id.number)", seed: self.createdAt.nanoseconds)
     }
 }
 
 extension TableOptions {
-    func encodeBackups(into writer: inout ByteWriter) {
-        writer.optional(self.archive) { writer, archive in
-            writer.varint(archive.id)
-            writer.bool(archive.isContinuous)
+    func encodeBackupState(into writer: inout ByteWriter) {
+        writer.writeOptional(self.archive) { writer, archive in
+            writer.writeVarint(archive.id)
+            writer.writeBool(archive.isContinuous)
         }
-        writer.optional(self.load) { writer, load in
-            writer.string(load.job)
-            writer.optional(load.restore) { writer, restore in
-                writer.optional(restore.backup) { $0.string($1) }
-                writer.optional(restore.table) { $0.string($1) }
-                writer.u64(restore.restoreTime.nanoseconds)
+        writer.writeOptional(self.load) { writer, load in
+            writer.writeString(load.job)
+            writer.writeOptional(load.restore) { writer, restore in
+                writer.writeOptional(restore.backup) { $0.writeString($1) }
+                writer.writeOptional(restore.table) { $0.writeString($1) }
+                writer.writeU64(restore.restoreTime.nanoseconds)
             }
-            writer.bool(load.isFilled)
+            writer.writeBool(load.isFilled)
         }
     }
 
-    mutating func restoreBackups(from reader: inout ByteReader) throws(DecodingError) {
-        if try reader.bool() {
-            self.archive = TableArchive(id: try reader.varint(), isContinuous: try reader.bool())
+    mutating func decodeBackupState(from reader: inout ByteReader) throws(DecodingError) {
+        if try reader.readBool() {
+            self.archive = TableArchive(id: try reader.readVarint(), isContinuous: try reader.readBool())
         }
-        guard try reader.bool() else { return }
-        var load = TableLoad(job: try reader.string(), restore: nil)
-        if try reader.bool() {
+        guard try reader.readBool() else { return }
+        var load = TableLoadJob(job: try reader.readString(), restore: nil)
+        if try reader.readBool() {
             load.restore = RestoreSummary(
-                backup: try reader.bool() ? try reader.string() : nil,
-                table: try reader.bool() ? try reader.string() : nil,
-                restoreTime: try reader.time()
+                backup: try reader.readBool() ? try reader.readString() : nil,
+                table: try reader.readBool() ? try reader.readString() : nil,
+                restoreTime: try reader.readWallTime()
             )
         }
-        load.isFilled = try reader.bool()
+        load.isFilled = try reader.readBool()
         self.load = load
     }
 }

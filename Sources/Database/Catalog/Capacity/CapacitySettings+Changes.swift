@@ -27,7 +27,7 @@ extension CapacitySettings {
     /// Applies a capacity change and billing mode in a region whose capacity was `before`.
     ///
     /// A change of read capacity applies to all replicas and clears their overrides.
-    mutating func apply(_ requested: CapacityChange, mode: BillingMode, after before: EffectiveCapacity)
+    mutating func applyChange(_ requested: CapacityChange, mode: BillingMode, after before: EffectiveCapacity)
     {
         if mode != before.mode {
             self.throughput = .none
@@ -52,19 +52,19 @@ extension CapacitySettings {
     }
 
     /// Keeps warm throughput at or above `before`, because it never decreases.
-    mutating func preserveWarmThroughput(_ before: WarmThroughput, _ mode: BillingMode, in region: RegionID) {
+    mutating func preserveWarmThroughput(_ before: WarmThroughput, mode: BillingMode, in region: RegionID) {
         let warm = self.desiredCapacity(mode, in: region).warm
-        if warm.atLeast(before) != warm { self.warm = warm.atLeast(before) }
+        if warm.raised(toAtLeast: before) != warm { self.warm = warm.raised(toAtLeast: before) }
     }
 
     /// The read override of one replica.
     ///
     /// An empty override is kept if it records past decreases.
-    subscript(override region: RegionID) -> ReadOverride {
-        get { self.state.overrides.first { $0.region == region } ?? ReadOverride(region: region) }
+    subscript(override region: RegionID) -> ReadCapacityOverride {
+        get { self.state.overrides.first { $0.region == region } ?? ReadCapacityOverride(region: region) }
         set {
             self.state.overrides.removeAll { $0.region == region }
-            if newValue != ReadOverride(region: region) { self.state.overrides.append(newValue) }
+            if newValue != ReadCapacityOverride(region: region) { self.state.overrides.append(newValue) }
             self.state.overrides.sort { $0.region < $1.region }
         }
     }
@@ -72,7 +72,7 @@ extension CapacitySettings {
 
 extension WarmThroughput {
     /// Returns the throughput raised to the requested units, and rejects a decrease.
-    func raised(
+    func validatedIncrease(
         to wanted: WarmThroughput,
         of place: String
     ) throws(ServiceError) -> WarmThroughput {
@@ -80,11 +80,11 @@ extension WarmThroughput {
             ("ReadUnitsPerSecond", wanted.readUnits, self.readUnits),
             ("WriteUnitsPerSecond", wanted.writeUnits, self.writeUnits),
         ] where units > 0 && units < present {
-            throw .invalid(
+            throw .invalidParameter(
                 "Requested \(name) for WarmThroughput for \(place) is lower than current "
                     + "WarmThroughput, decreasing WarmThroughput is not supported"
             )
         }
-        return self.atLeast(wanted)
+        return self.raised(toAtLeast: wanted)
     }
 }

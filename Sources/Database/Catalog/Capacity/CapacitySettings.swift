@@ -29,7 +29,7 @@ struct CapacitySettings: Equatable {
             mode: mode,
             provisioned: provisioned,
             maxima: maxima,
-            warm: warm.atLeast(self.warm)
+            warm: warm.raised(toAtLeast: self.warm)
         )
     }
 
@@ -45,7 +45,7 @@ struct CapacitySettings: Equatable {
 }
 
 extension WarmThroughput {
-    func atLeast(_ other: WarmThroughput?) -> WarmThroughput {
+    func raised(toAtLeast other: WarmThroughput?) -> WarmThroughput {
         WarmThroughput(
             readUnits: max(self.readUnits, other?.readUnits ?? 0),
             writeUnits: max(self.writeUnits, other?.writeUnits ?? 0)

@@ -6,47 +6,47 @@ extension CapacityState {
 
     func encode(into writer: inout ByteWriter) {
         self.dates.encode(into: &writer)
-        writer.list(self.switches) { $0.u64($1.nanoseconds) }
-        writer.list(self.overrides) { $1.encode(into: &$0) }
-        writer.optional(self.former) { $1.encode(into: &$0) }
-        writer.optional(self.insights) { $1.encode(into: &$0) }
-        writer.list(self.scaling) { $1.encode(into: &$0) }
+        writer.writeList(self.switches) { $0.writeU64($1.nanoseconds) }
+        writer.writeList(self.overrides) { $1.encode(into: &$0) }
+        writer.writeOptional(self.former) { $1.encode(into: &$0) }
+        writer.writeOptional(self.insights) { $1.encode(into: &$0) }
+        writer.writeList(self.scaling) { $1.encode(into: &$0) }
     }
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
         self.init()
-        self.dates = try ThroughputDates(decoding: &reader)
-        self.switches = try reader.times()
-        for _ in 0..<(try reader.count()) {
-            self.overrides.append(try ReadOverride(decoding: &reader))
+        self.dates = try ThroughputChangeHistory(decoding: &reader)
+        self.switches = try reader.readTimes()
+        for _ in 0..<(try reader.readCount()) {
+            self.overrides.append(try ReadCapacityOverride(decoding: &reader))
         }
-        self.former = try reader.bool() ? try EffectiveCapacity(decoding: &reader) : nil
-        self.insights = try reader.bool() ? try ContributorInsightsState(decoding: &reader) : nil
-        for _ in 0..<(try reader.count()) {
+        self.former = try reader.readBool() ? try EffectiveCapacity(decoding: &reader) : nil
+        self.insights = try reader.readBool() ? try ContributorInsightsState(decoding: &reader) : nil
+        for _ in 0..<(try reader.readCount()) {
             self.scaling.append(try ScalingSettings(decoding: &reader))
         }
     }
 }
 
-extension ReadOverride {
+extension ReadCapacityOverride {
     fileprivate func encode(into writer: inout ByteWriter) {
-        writer.u8(self.region.rank)
-        writer.optional(self.units) { $0.varint($1) }
-        writer.optional(self.unitsMax) { $0.varint(UInt64(max(0, $1))) }
+        writer.writeU8(self.region.rank)
+        writer.writeOptional(self.units) { $0.writeVarint($1) }
+        writer.writeOptional(self.unitsMax) { $0.writeVarint(UInt64(max(0, $1))) }
         self.dates.encode(into: &writer)
     }
 
     fileprivate init(decoding reader: inout ByteReader) throws(DecodingError) {
-        self.init(region: RegionID(try reader.u8()))
-        self.units = try reader.optionalVarint()
-        self.unitsMax = try reader.optionalVarint().map { $0 == 0 ? -1 : Int(clamping: $0) }
-        self.dates = try ThroughputDates(decoding: &reader)
+        self.init(region: RegionID(try reader.readU8()))
+        self.units = try reader.readOptionalVarint()
+        self.unitsMax = try reader.readOptionalVarint().map { $0 == 0 ? -1 : Int(clamping: $0) }
+        self.dates = try ThroughputChangeHistory(decoding: &reader)
     }
 }
 
 extension EffectiveCapacity {
     fileprivate func encode(into writer: inout ByteWriter) {
-        writer.u8(self.mode.rawValue)
+        writer.writeU8(self.mode.rawValue)
         self.provisioned.encode(into: &writer)
         self.maxima.encode(into: &writer)
         self.warm.encode(into: &writer)
@@ -54,7 +54,7 @@ extension EffectiveCapacity {
 
     fileprivate init(decoding reader: inout ByteReader) throws(DecodingError) {
         self.init(
-            mode: try reader.enumCase(),
+            mode: try reader.readEnum(),
             provisioned: try ProvisionedThroughput(decoding: &reader),
             maxima: try OnDemandThroughput(decoding: &reader),
             warm: try WarmThroughput(decoding: &reader)
@@ -64,44 +64,44 @@ extension EffectiveCapacity {
 
 extension ContributorInsightsState {
     fileprivate func encode(into writer: inout ByteWriter) {
-        writer.u8(self.mode.rawValue)
-        writer.optional(self.enabledAt) { $0.u64($1.nanoseconds) }
-        writer.u64(self.changedAt.nanoseconds)
+        writer.writeU8(self.mode.rawValue)
+        writer.writeOptional(self.enabledAt) { $0.writeU64($1.nanoseconds) }
+        writer.writeU64(self.changedAt.nanoseconds)
     }
 
     fileprivate init(decoding reader: inout ByteReader) throws(DecodingError) {
         self.init(
-            mode: try reader.enumCase(),
-            enabledAt: try reader.optionalTime(),
-            changedAt: try reader.time()
+            mode: try reader.readEnum(),
+            enabledAt: try reader.readOptionalTime(),
+            changedAt: try reader.readWallTime()
         )
     }
 }
 
 extension ScalingSettings {
     fileprivate func encode(into writer: inout ByteWriter) {
-        writer.string(self.region)
-        writer.bool(self.isWrite)
-        writer.string(self.policy)
+        writer.writeString(self.region)
+        writer.writeBool(self.isWrite)
+        writer.writeString(self.policy)
         for number in [self.unitsMin, self.unitsMax, self.targetHundredths] {
-            writer.varint(number)
+            writer.writeVarint(number)
         }
-        writer.optional(self.scaleInCooldown) { $0.varint($1) }
-        writer.optional(self.scaleOutCooldown) { $0.varint($1) }
-        writer.bool(self.isScaleInDisabled)
+        writer.writeOptional(self.scaleInCooldown) { $0.writeVarint($1) }
+        writer.writeOptional(self.scaleOutCooldown) { $0.writeVarint($1) }
+        writer.writeBool(self.isScaleInDisabled)
     }
 
     fileprivate init(decoding reader: inout ByteReader) throws(DecodingError) {
         self.init(
-            region: try reader.string(),
-            isWrite: try reader.bool(),
-            policy: try reader.string()
+            region: try reader.readString(),
+            isWrite: try reader.readBool(),
+            policy: try reader.readString()
         )
-        self.unitsMin = try reader.varint()
-        self.unitsMax = try reader.varint()
-        self.targetHundredths = try reader.varint()
-        self.scaleInCooldown = try reader.optionalVarint()
-        self.scaleOutCooldown = try reader.optionalVarint()
-        self.isScaleInDisabled = try reader.bool()
+        self.unitsMin = try reader.readVarint()
+        self.unitsMax = try reader.readVarint()
+        self.targetHundredths = try reader.readVarint()
+        self.scaleInCooldown = try reader.readOptionalVarint()
+        self.scaleOutCooldown = try reader.readOptionalVarint()
+        self.isScaleInDisabled = try reader.readBool()
     }
 }

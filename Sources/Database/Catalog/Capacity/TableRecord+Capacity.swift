@@ -4,17 +4,17 @@ public import Primitives
 
 /// The capacities of a table and of its global indexes.
 extension TableRecord {
-    /// Returns the effective capacity of the table or global index `id` in the record's own region.
+    /// Returns the effective capacity of the table or global index `tableOrIndexID` in the record's own region.
     public func capacity(of id: TableID, in region: RegionID) -> EffectiveCapacity? {
         self.capacityOwner(id).map { self[$0].effectiveCapacity(self.settings.billingMode, in: region) }
     }
 
     /// The names of the rules of Contributor Insights; none while those are off.
-    public func insightRules(of id: TableID) -> [String] {
+    public func insightsRuleNames(of id: TableID) -> [String] {
         guard let holder = self.capacityOwner(id), let insights = self[holder].state.insights,
             let enabledAt = insights.enabledAt
         else { return [] }
-        let index = self.index(holder)
+        let index = self.indexRecord(for: holder)
         let hasSortKey =
             index.map { !$0.definition.keys.sort.isEmpty } ?? (self.schema.sortKey != nil)
         // The name of a rule has 128 characters at most.
@@ -45,7 +45,7 @@ extension TableRecord {
         return self.options.globals.firstIndex { $0.id == id && !$0.isVector }.map { .index($0) }
     }
 
-    /// Returns the named index, or the table if `index` is nil.
+    /// Returns the named index, or the table if `indexRecord` is nil.
     func capacityOwner(named index: String?) -> CapacityOwner? {
         guard let index else { return .table }
         return self.options.globals.firstIndex { $0.name == index && !$0.isVector }.map {
@@ -53,15 +53,15 @@ extension TableRecord {
         }
     }
 
-    func index(_ holder: CapacityOwner) -> IndexRecord? {
+    func indexRecord(for holder: CapacityOwner) -> IndexRecord? {
         if case .index(let position) = holder { self.options.globals[position] } else { nil }
     }
 
-    func id(of holder: CapacityOwner) -> TableID { self.index(holder)?.id ?? self.id }
+    func tableOrIndexID(of holder: CapacityOwner) -> TableID { self.indexRecord(for: holder)?.id ?? self.id }
 
     subscript(holder: CapacityOwner) -> CapacitySettings {
         get {
-            let index = self.index(holder)
+            let index = self.indexRecord(for: holder)
             var state = index?.capacity ?? self.options.capacity
             // A table's dates are stored where format 10 has them.
             if index == nil { state.dates = self.options.throughputDates }
@@ -80,7 +80,7 @@ extension TableRecord {
                 self.options.warm = newValue.warm
                 self.options.throughputDates = newValue.state.dates
                 self.options.capacity = newValue.state
-                self.options.capacity.dates = ThroughputDates()
+                self.options.capacity.dates = ThroughputChangeHistory()
             case .index(let position):
                 self.options.globals[position].throughput = newValue.throughput
                 self.options.globals[position].onDemand = newValue.onDemand
@@ -95,13 +95,13 @@ extension TableRecord {
         get {
             self.capacityOwners.flatMap { holder in
                 self[holder].state.scaling.map {
-                    AutoScalingSummary(index: self.index(holder)?.name, $0)
+                    AutoScalingSummary(index: self.indexRecord(for: holder)?.name, $0)
                 }
             }
         }
         set {
             for holder in self.capacityOwners {
-                let index = self.index(holder)?.name
+                let index = self.indexRecord(for: holder)?.name
                 self[holder].state.scaling = newValue.filter { $0.index == index }.map(\.settings)
             }
         }
@@ -109,16 +109,16 @@ extension TableRecord {
 
     /// Keeps the previous capacity of the table and its indexes in effect until the change
     /// completes.
-    mutating func retainCapacity(of old: TableRecord, in region: RegionID) {
+    mutating func keepPreviousCapacity(of old: TableRecord, in region: RegionID) {
         for holder in self.capacityOwners where self[holder].state.former == nil {
-            guard let before = old.capacity(of: self.id(of: holder), in: region) else { continue }
+            guard let before = old.capacity(of: self.tableOrIndexID(of: holder), in: region) else { continue }
             var wanted = self[holder].desiredCapacity(self.settings.billingMode, in: region)
             wanted.maxima = before.maxima
             if wanted != before { self[holder].state.former = before }
         }
     }
 
-    /// Whether something serves with the capacity that it had before a change.
+    /// Whether the table or an index still uses the capacity from before a pending change.
     var hasFormerCapacity: Bool {
         self.options.capacity.former != nil
             || self.options.globals.contains { $0.capacity.former != nil }

@@ -19,15 +19,15 @@ extension ControlPlane {
     ) throws(ServiceError) {
         let mode = next.settings.billingMode
         for holder in table.capacityOwners {
-            let index = table.index(holder)?.name
+            let index = table.indexRecord(for: holder)?.name
             let (asked, before) = (request.capacityChange(of: index), self.desiredCapacity(holder, of: table))
             var provision = table[holder]
-            provision.apply(asked, mode: mode, after: before)
+            provision.applyChange(asked, mode: mode, after: before)
             if let warm = asked.warm {
                 let place = index.map { "index \($0)" } ?? "table"
-                provision.warm = try before.warm.raised(to: warm, of: place)
+                provision.warm = try before.warm.validatedIncrease(to: warm, of: place)
             }
-            provision.preserveWarmThroughput(before.warm, mode, in: self.catalog.region)
+            provision.preserveWarmThroughput(before.warm, mode: mode, in: self.catalog.region)
             try provision.state.dates.recordChange(
                 from: before.provisioned,
                 to: provision.desiredCapacity(mode, in: self.catalog.region).provisioned,
@@ -45,7 +45,7 @@ extension ControlPlane {
 
     /// Records a switch to on-demand billing, which is allowed four times in 24 hours.
     private func recordBillingSwitch(_ switches: inout [WallTime]) throws(ServiceError) {
-        let period = self.reconciler.time.span(of: .billingChanges)
+        let period = self.reconciler.time.scaledDuration(of: .billingChanges)
         switches.removeAll { $0.nanoseconds + period <= self.wall.nanoseconds }
         if self.limitsChanges, switches.count >= Self.switchesMax {
             let next = WallTime(nanoseconds: switches[0].nanoseconds + period)
@@ -62,7 +62,7 @@ extension ControlPlane {
 
     /// `Sat Feb 23 03:07:45 UTC 2019`.
     private static func formatDate(_ time: WallTime) -> String {
-        let words = TimestampFormat.http(time).split(separator: " ")
+        let words = TimestampFormat.formatHTTPDate(time).split(separator: " ")
         return "\(words[0].prefix(3)) \(words[2]) \(words[1]) \(words[4]) UTC \(words[3])"
     }
 }

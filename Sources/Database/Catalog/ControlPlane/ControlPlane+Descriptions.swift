@@ -30,13 +30,13 @@ extension ControlPlane {
     private func describeOptions(of table: TableRecord, in description: inout TableDescription) {
         let options = table.options
         description.attributes = table.keyAttributes
-        let capacity = self.capacity(of: table, .table)
+        let capacity = self.describeCapacity(of: table, owner: .table)
         var isChanging = capacity.isChanging
         description.throughput = capacity.throughput
         description.throughputDates = capacity.dates
         description.onDemand = capacity.onDemand
         description.encryption = options.encryption
-        description.classChangedAt = table.classChanges(in: self.catalog.region).last
+        description.classChangedAt = table.tableClassChangeTimes(in: self.catalog.region).last
         description.settingsReplication =
             table.isGlobal ? .enabledWithOverrides : options.settingsReplication
         // A table being created shows only the requested warm throughput.
@@ -45,7 +45,7 @@ extension ControlPlane {
         description.isWarming = capacity.isWarming
         description.locals = options.locals.map { IndexDescription($0) }
         description.globals = options.globals.enumerated().map { position, index in
-            let capacity = self.capacity(of: table, .index(position))
+            let capacity = self.describeCapacity(of: table, owner: .index(position))
             var shown = IndexDescription(index.definition)
             shown.status = index.status == .active && capacity.isChanging ? .updating : index.status
             if capacity.isChanging { isChanging = true }
@@ -55,7 +55,7 @@ extension ControlPlane {
             shown.warm = isBeingMade || index.status == .creating ? index.warm : capacity.warm
             shown.isWarming = capacity.isWarming
             if index.status == .creating, index.isAdded {
-                shown.isBackfilling = self.reconciler.isAllocated(index, self.catalog)
+                shown.isBackfilling = self.reconciler.isIndexAllocated(index, in: self.catalog)
             }
             return shown
         }
@@ -64,7 +64,7 @@ extension ControlPlane {
         // Until its partitions are there an index keeps other changes out.
         let isAllocating = options.globals.contains { index in
             index.isAdded && index.status == .creating
-                && !self.reconciler.isAllocated(index, self.catalog)
+                && !self.reconciler.isIndexAllocated(index, in: self.catalog)
                 || index.status == .deleting
         }
         if isAllocating || isChanging, description.status == .active {
@@ -74,7 +74,7 @@ extension ControlPlane {
 
     private struct DescribedCapacity {
         var throughput: ProvisionedThroughput
-        var dates: ThroughputDates
+        var dates: ThroughputChangeHistory
         var onDemand: OnDemandThroughput?
         var warm: WarmThroughput
         var isWarming: Bool
@@ -86,11 +86,11 @@ extension ControlPlane {
     ///
     /// During an update DynamoDB shows the old units, unless the mode changes: findings 60 and 452
     /// of ack-api-quirks.
-    private func capacity(of table: TableRecord, _ holder: TableRecord.CapacityOwner) -> DescribedCapacity {
+    private func describeCapacity(of table: TableRecord, owner holder: TableRecord.CapacityOwner) -> DescribedCapacity {
         let wanted = self.desiredCapacity(holder, of: table)
         let serving = table[holder].state.former ?? wanted
         var dates = table[holder].state.dates
-        dates.decreases = dates.decreases(on: self.wall)
+        dates.decreases = dates.decreaseCount(on: self.wall)
         return DescribedCapacity(
             throughput: serving.mode == wanted.mode ? serving.provisioned : wanted.provisioned,
             dates: dates,

@@ -10,22 +10,22 @@ extension ControlPlane {
         from table: TableRecord,
         by request: UpdateTableRequest
     ) throws(ServiceError) {
-        try self.checkIndexes(of: table, switchedBy: request)
+        try self.requireIndexThroughput(of: table, in: request)
         try self.changeIndexes(of: &next, from: table, by: request)
-        if let error = next.wantedIndexes.vectorConflict(in: next.schema, next.settings.billingMode)
+        if let error = next.wantedIndexes.vectorConflictError(in: next.schema, next.settings.billingMode)
         {
             throw error
         }
         guard request.onDemand == nil || next.settings.billingMode == .payPerRequest else {
-            throw .boundsProvisioned
+            throw .onDemandLimitOnProvisioned
         }
         try self.changeCapacity(of: &next, from: table, by: request)
         if let tableClass = request.tableClass {
-            try self.changeAllClasses(of: &next, from: table, to: tableClass)
+            try self.setTableClassEverywhere(of: &next, from: table, to: tableClass)
         }
         if let encryption = request.encryption {
             guard encryption.isEnabled || table.options.encryption != nil else {
-                throw .invalid("Table is already encrypted by default")
+                throw .invalidParameter("Table is already encrypted by default")
             }
             next.options.encryption = encryption.isEnabled ? encryption : nil
         }
@@ -50,7 +50,7 @@ extension ControlPlane {
         let changes = request.indexUpdates.count { update in
             if case .update = update { false } else { true }
         }
-        guard changes <= 1 else { throw .onlineIndexes }
+        guard changes <= 1 else { throw .tooManyIndexChanges }
         for update in request.indexUpdates {
             switch update {
             case .create(var index):
@@ -59,7 +59,7 @@ extension ControlPlane {
                 index.isAdded = true
                 next.options.globals.append(index)
             case .createVector(let request):
-                let definition = try request.definition(
+                let definition = try request.makeDefinition(
                     for: table.schema,
                     defining: table.keyAttributes
                 )
@@ -76,15 +76,15 @@ extension ControlPlane {
                 }
                 guard let position else {
                     throw isVector
-                        ? .indexNotFound(name, table.name)
-                        : Self.unknownIndex(name, of: table, "delete")
+                        ? .indexNotFound(name, table: table.name)
+                        : Self.unknownIndexError(name, of: table, verb: "delete")
                 }
                 let isCreating = next.options.globals[position].status == .creating
-                guard online == 1 || online == 2 && isCreating else { throw .onlineIndexes }
+                guard online == 1 || online == 2 && isCreating else { throw .tooManyIndexChanges }
                 next.options.globals[position].status = .deleting
             case .update(let name, let throughput, let onDemand, let warm):
-                guard let index = table.options.global(named: name), !index.isVector else {
-                    throw Self.unknownIndex(name, of: table, "update")
+                guard let index = table.options.globalIndex(named: name), !index.isVector else {
+                    throw Self.unknownIndexError(name, of: table, verb: "update")
                 }
                 let asked = CapacityChange(throughput: throughput, onDemand: onDemand, warm: warm)
                 try self.checkThroughput(of: index, in: table, mode: mode, change: asked)
@@ -92,13 +92,13 @@ extension ControlPlane {
         }
     }
 
-    private static func unknownIndex(
+    private static func unknownIndexError(
         _ name: String,
         of table: TableRecord,
-        _ verb: String
+        verb: String
     ) -> ServiceError {
-        table.options.local(named: name) == nil && table.options.global(named: name) == nil
-            ? .indexNotFound(name, table.name)
+        table.options.localIndex(named: name) == nil && table.options.globalIndex(named: name) == nil
+            ? .indexNotFound(name, table: table.name)
             : .validation("Cannot \(verb) an index that is not a GlobalSecondaryIndex: \(name)")
     }
 
@@ -109,9 +109,9 @@ extension ControlPlane {
         onlineChanges online: Int
     ) throws(ServiceError) {
         let options = table.options
-        guard options.global(named: index.name) == nil, options.local(named: index.name) == nil
+        guard options.globalIndex(named: index.name) == nil, options.localIndex(named: index.name) == nil
         else { throw .validation("Attempting to create an index which already exists") }
-        guard online == 1 else { throw .onlineIndexes }
+        guard online == 1 else { throw .tooManyIndexChanges }
         let count = options.globals.count { !$0.isVector }
         guard index.isVector || count < TableLimits.globalIndexesMax else {
             throw ServiceError(
@@ -121,8 +121,8 @@ extension ControlPlane {
             )
         }
         let known = table.schema.attributes + options.indexKeyAttributes
-        for attribute in index.definition.definedAttributes where known.clashes(with: attribute) {
-            throw .invalid(
+        for attribute in index.definition.definedAttributes where known.hasTypeConflict(with: attribute) {
+            throw .invalidParameter(
                 "The type of attribute \(String(decoding: attribute.name, as: UTF8.self)) "
                     + "differs from that of another key"
             )
@@ -136,15 +136,15 @@ extension ControlPlane {
                     + "\(index.name) when BillingMode is PAY_PER_REQUEST"
                 : "Both ReadCapacityUnits and WriteCapacityUnits must be specified for index: "
                     + index.name
-            throw .invalid(text)
+            throw .invalidParameter(text)
         }
-        try AccountLimits().check(index.throughput, in: self.regionName, index: index.name)
+        try AccountLimits().checkThroughput(index.throughput, in: self.regionName, index: index.name)
     }
 }
 
 extension [KeyAttribute] {
     /// Whether the attribute is a key of another type here.
-    func clashes(with attribute: KeyAttribute) -> Bool {
+    func hasTypeConflict(with attribute: KeyAttribute) -> Bool {
         self.contains { $0.name == attribute.name && $0.type != attribute.type }
     }
 }
@@ -175,18 +175,18 @@ extension TableRecord {
 }
 
 extension ServiceError {
-    static let boundsProvisioned = ServiceError.invalid(
+    static let onDemandLimitOnProvisioned = ServiceError.invalidParameter(
         "MaxReadRequestUnits for OnDemandThroughput cannot be specified when the table "
             + "BillingMode is PROVISIONED"
     )
 
-    static let onlineIndexes = ServiceError(
+    static let tooManyIndexChanges = ServiceError(
         .limitExceeded,
         "Subscriber limit exceeded: Only 1 online index can be created or deleted simultaneously "
             + "per table"
     )
 
-    static func indexNotFound(_ index: String, _ table: String) -> ServiceError {
+    static func indexNotFound(_ index: String, table: String) -> ServiceError {
         ServiceError(
             .resourceNotFound,
             "Requested resource not found: Index \(index) for table \(table)"

@@ -5,8 +5,8 @@ import Primitives
 ///
 /// Rules and texts are those of findings 89 to 95, 116 and 340 to 343 of ack-api-quirks.
 extension ControlPlane {
-    func insights(of table: TableRecord, _ holder: TableRecord.CapacityOwner) -> InsightsDescription {
-        var description = InsightsDescription(table: table.name, index: table.index(holder)?.name)
+    func describeInsights(of table: TableRecord, owner holder: TableRecord.CapacityOwner) -> InsightsDescription {
+        var description = InsightsDescription(table: table.name, index: table.indexRecord(for: holder)?.name)
         guard let insights = table[holder].state.insights else { return description }
         description.isEnabled = insights.enabledAt != nil
         description.isChanging =
@@ -14,29 +14,29 @@ extension ControlPlane {
             && self.wall.nanoseconds < insights.changedAt.nanoseconds &+ self.reconciler.delay
         description.mode = insights.mode
         description.changedAt = insights.changedAt
-        description.rules = table.insightRules(of: table.id(of: holder))
+        description.rules = table.insightsRuleNames(of: table.tableOrIndexID(of: holder))
         return description
     }
 
     /// Enables Contributor Insights in `mode`, or disables them if it is nil.
-    func changeInsights(
+    func updateInsights(
         of table: inout TableRecord,
-        _ holder: TableRecord.CapacityOwner,
+        owner holder: TableRecord.CapacityOwner,
         to mode: InsightsMode?
     ) throws(ServiceError) -> OperationResponse {
-        guard table.index(holder)?.isQueryable != false else {
+        guard table.indexRecord(for: holder)?.isQueryable != false else {
             throw .validation("IndexStatus must be ACTIVE to enable ContributorInsights.")
         }
         let present = table[holder].state.insights
         guard mode != (present?.enabledAt == nil ? nil : present?.mode) else {
-            return .insightsChanged(self.insights(of: table, holder))
+            return .insightsChanged(self.describeInsights(of: table, owner: holder))
         }
         table[holder].state.insights = ContributorInsightsState(
             mode: mode ?? present?.mode ?? .accessedAndThrottledKeys,
             enabledAt: mode == nil ? nil : present?.enabledAt ?? self.wall,
             changedAt: self.wall
         )
-        var response = self.insights(of: table, holder)
+        var response = self.describeInsights(of: table, owner: holder)
         response.isChanging = true
         return .insightsChanged(response)
     }
@@ -48,10 +48,10 @@ extension ControlPlane {
         let path = { (insights: InsightsDescription) in
             insights.table + (insights.index.map { "/" + $0 } ?? "")
         }
-        let all = tables.flatMap { table in table.capacityOwners.map { self.insights(of: table, $0) } }
+        let all = tables.flatMap { table in table.capacityOwners.map { self.describeInsights(of: table, owner: $0) } }
             .filter { ($0.isEnabled || $0.isChanging) && path($0) > request.after ?? "" }
             .sorted { path($0) < path($1) }
         let page = Array(all.prefix(request.limit))
-        return .insights(page, next: page.count < all.count ? page.last.map(path) : nil)
+        return .contributorInsightsPage(page, next: page.count < all.count ? page.last.map(path) : nil)
     }
 }

@@ -9,7 +9,7 @@ extension ControlPlane {
     /// Changes a table's Kinesis destination and returns its new status.
     func changeKinesisDestination(
         of table: inout TableRecord,
-        _ change: KinesisChange,
+        _ change: KinesisDestinationChange,
         stream: String
     ) throws(ServiceError) -> OperationResponse {
         let index = table.options.kinesis.firstIndex { $0.stream == stream }
@@ -29,19 +29,19 @@ extension ControlPlane {
                         + "'kinesis: http://localhost:4566'"
                 )
             }
-            if let region = KeyARN.region(of: stream), region != self.regionName {
-                throw .invalid("The Kinesis data stream must be in \(self.regionName): \(stream)")
+            if let region = KMSKeyARN.region(of: stream), region != self.regionName {
+                throw .invalidParameter("The Kinesis data stream must be in \(self.regionName): \(stream)")
             }
             let destination = KinesisDestination(
                 stream,
                 precision ?? .millisecond,
-                number: self.nextReaderNumber(of: table),
+                number: self.nextStreamReaderID(of: table),
                 enabledAt: self.wall
             )
             table.options.kinesis.removeAll { $0.stream == stream }
             table.options.kinesis = table.options.kinesis.suffix(Self.formerDestinationsMax)
             table.options.kinesis.append(destination)
-            return .kinesisChanged(destination, table: table.name, .enabling, destination.precision)
+            return .kinesisDestinationChanged(destination, table: table.name, .enabling, destination.precision)
         case .update(let precision):
             guard let index, var destination = known, destination.isOn, let precision,
                 precision != destination.precision
@@ -53,7 +53,7 @@ extension ControlPlane {
             }
             destination.precision = precision
             table.options.kinesis[index] = destination
-            return .kinesisChanged(destination, table: table.name, .updating, precision)
+            return .kinesisDestinationChanged(destination, table: table.name, .updating, precision)
         case .disable(let precision):
             guard let index, let destination = known, destination.isOn else {
                 throw .validation(
@@ -63,12 +63,12 @@ extension ControlPlane {
                 )
             }
             table.options.kinesis[index].status = .disabled
-            return .kinesisChanged(destination, table: table.name, .disabling, precision)
+            return .kinesisDestinationChanged(destination, table: table.name, .disabling, precision)
         }
     }
 
     /// Returns an increasing number that identifies a new stream reader.
-    func nextReaderNumber(of table: TableRecord) -> UInt64 {
+    func nextStreamReaderID(of table: TableRecord) -> UInt64 {
         let last = table.streamReaders.map(\.number).max() ?? 0
         return max(self.catalog.version, last + 1)
     }
@@ -86,7 +86,7 @@ extension TableRecord {
     }
 
     /// The destination that waits for the table's partitions.
-    public var beginningExport: KinesisDestination? {
+    public var enablingKinesisExport: KinesisDestination? {
         self.options.kinesis.first { $0.status == .enabling }
     }
 

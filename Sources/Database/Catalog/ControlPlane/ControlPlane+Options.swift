@@ -4,7 +4,7 @@ import Primitives
 
 /// Decides operations on tags, policies, time to live and insights.
 extension ControlPlane {
-    func decide(_ operation: TableOptionOperation) throws(ServiceError) -> Decision {
+    func planOptionOperation(_ operation: TableOptionOperation) throws(ServiceError) -> OperationPlan {
         switch operation {
         case .listInsights(let request): return .respond(try self.listInsights(request))
         case .getPolicy(let resource): return try self.getPolicy(of: resource)
@@ -14,38 +14,38 @@ extension ControlPlane {
             return try self.setPolicy(of: resource, to: nil, expecting: expected)
         default: break
         }
-        let table = try self.table(of: operation)
+        let table = try self.requireTargetTable(of: operation)
         switch operation {
         case .listTags(let resource, let after):
-            return .respond(Self.tagPage(of: table.options[keyPath: resource.tags], after: after))
+            return .respond(Self.paginateTags(table.options[keyPath: resource.tags], after: after))
         case .describeTimeToLive:
             return .respond(.timeToLive(table.options.timeToLive))
         case .describeInsights(_, let index):
             return .respond(
-                .insights(self.insights(of: table, table.capacityOwner(named: index) ?? .table))
+                .contributorInsights(self.describeInsights(of: table, owner: table.capacityOwner(named: index) ?? .table))
             )
         case .describeAutoScaling:
-            return .respond(.autoScaling(self.description(of: table), table.autoScaling))
+            return .respond(.autoScalingDescription(self.description(of: table), table.autoScaling))
         case .describeKinesis:
             return .respond(.kinesisDestinations(table.options.kinesis, table: table.name))
         default:
             var next = table
-            let response = try self.applyOption(to: &next, operation)
+            let response = try self.applyOptionChange(to: &next, operation: operation)
             return self.proposeChange(table, to: next, response: response)
         }
     }
 
-    private func table(of operation: TableOptionOperation) throws(ServiceError) -> TableRecord {
+    private func requireTargetTable(of operation: TableOptionOperation) throws(ServiceError) -> TableRecord {
         switch operation {
         case .tag(let resource, _), .untag(let resource, _), .listTags(let resource, _):
-            return try self.taggedTable(resource)
+            return try self.resolveTagTarget(resource)
         case .updateTimeToLive(let name, _, _), .changeKinesis(_, let name, _),
             .describeKinesis(let name), .setAutoScaling(let name, _):
             return try self.table(named: name)
         case .listInsights, .putPolicy, .getPolicy, .deletePolicy:
             preconditionFailure("decided without looking up a table")
         case .describeInsights(let name, let index), .updateInsights(let name, let index, _):
-            return try self.table(named: name, with: index)
+            return try self.requireTable(named: name, withIndex: index)
         case .describeAutoScaling(let name): return try self.globalTable(named: name)
         case .describeTimeToLive(let name):
             let table = try self.table(named: name)
@@ -72,7 +72,7 @@ extension ControlPlane {
         return table
     }
 
-    private func table(named name: String, with index: String?) throws(ServiceError) -> TableRecord
+    private func requireTable(named name: String, withIndex index: String?) throws(ServiceError) -> TableRecord
     {
         let table = try self.table(named: name)
         if let index, table.capacityOwner(named: index) == nil {
@@ -82,13 +82,13 @@ extension ControlPlane {
     }
 
     /// Whether an ARN names something of this region.
-    func isLocal(_ resource: DynamoResourceARN) -> Bool {
+    func isInThisRegion(_ resource: DynamoResourceARN) -> Bool {
         resource.region == self.regionName && resource.partition == "aws"
     }
 
-    private func taggedTable(_ resource: DynamoResourceARN) throws(ServiceError) -> TableRecord {
-        guard resource.account == OwnAccount.id else { throw .otherAccount }
-        guard self.isLocal(resource) else {
+    private func resolveTagTarget(_ resource: DynamoResourceARN) throws(ServiceError) -> TableRecord {
+        guard resource.account == EmulatedAccount.id else { throw .otherAccount }
+        guard self.isInThisRegion(resource) else {
             throw .validation(
                 "Invalid TableArn: Invalid ResourceArn provided as input \(resource.arn)"
             )
@@ -105,15 +105,15 @@ extension ControlPlane {
         return table
     }
 
-    private static func tagPage(of tags: [Tag], after: String?) -> OperationResponse {
+    private static func paginateTags(_ tags: [Tag], after: String?) -> OperationResponse {
         let rest = after.map { key in Array(tags.drop { $0.key != key }.dropFirst()) } ?? tags
         let page = Array(rest.prefix(TableLimits.tagsMax))
         let next = page.count < rest.count ? page.last?.key : nil
-        return .tags(page, next: next)
+        return .tagPage(page, next: next)
     }
 
     /// Applies an option change to a table and returns the response.
-    private func applyOption(to table: inout TableRecord, _ operation: TableOptionOperation)
+    private func applyOptionChange(to table: inout TableRecord, operation: TableOptionOperation)
         throws(ServiceError) -> OperationResponse
     {
         let status = self.description(of: table).status
@@ -144,7 +144,7 @@ extension ControlPlane {
             return try self.changeKinesisDestination(of: &table, change, stream: stream)
         case .updateInsights(_, let index, let mode):
             let holder = table.capacityOwner(named: index) ?? .table
-            return try self.changeInsights(of: &table, holder, to: mode)
+            return try self.updateInsights(of: &table, owner: holder, to: mode)
         case .setAutoScaling(_, let notes):
             table.autoScaling = notes
             return .done
@@ -165,7 +165,7 @@ extension ControlPlane {
         let since = table.options.timeToLiveChangedAt.map {
             self.wall.nanoseconds &- $0.nanoseconds
         }
-        let isRecent = since.map { $0 < self.reconciler.time.span(of: .timeToLiveChanges) } ?? false
+        let isRecent = since.map { $0 < self.reconciler.time.scaledDuration(of: .timeToLiveChanges) } ?? false
         let isOff = present == nil || present?.status == .disabled
         let isSwitched = isEnabled == isOff
         let isInFlight = present?.status == .enabling || present?.status == .disabling
@@ -206,10 +206,10 @@ extension TableRecord {
     /// Whether an ARN names the stream that is switched on.
     fileprivate func hasStream(_ name: DynamoResourceARN) -> Bool {
         guard let stream = self.settings.stream else { return false }
-        return name.streamLabel == TimestampFormat.label(stream.enabledAt)
+        return name.streamLabel == TimestampFormat.formatStreamLabel(stream.enabledAt)
     }
 
     public func arn(in region: String) -> String {
-        "arn:aws:dynamodb:\(region):\(OwnAccount.id):table/\(self.name)"
+        "arn:aws:dynamodb:\(region):\(EmulatedAccount.id):table/\(self.name)"
     }
 }

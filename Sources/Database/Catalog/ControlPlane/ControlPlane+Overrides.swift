@@ -7,7 +7,7 @@ import Primitives
 /// Source: findings 229, 250, 252 and 294 of ack-api-quirks, run against DynamoDB in October 2026.
 extension ControlPlane {
     /// Applies the overrides of every `Create` and `Update` action; their regions must be valid.
-    func changeOverrides(of table: inout TableRecord, by request: UpdateTableRequest)
+    func applyReplicaOverrides(of table: inout TableRecord, by request: UpdateTableRequest)
         throws(ServiceError)
     {
         for update in request.replicas where update != .delete(region: update.region) {
@@ -15,16 +15,16 @@ extension ControlPlane {
             let settings = request.settings(for: update.region)
             let isNew = update == .create(region: update.region)
             if isNew {
-                self.initializeOverrides(of: &table, in: region, tableClass: settings.tableClass)
+                self.inheritReplicaSettings(of: &table, in: region, tableClass: settings.tableClass)
             } else if let tableClass = settings.tableClass {
-                try self.changeClass(of: &table, in: region, to: tableClass)
+                try self.setTableClass(of: &table, in: region, to: tableClass)
             }
             for reads in settings.reads {
                 if let holder = table.capacityOwner(named: reads.index) {
-                    try self.changeReadCapacity(of: &table, holder, in: region, to: reads)
+                    try self.changeReadCapacity(of: &table, owner: holder, in: region, to: reads)
                 } else if !isNew {
                     // DynamoDB accepts an unknown index only when it creates a replica.
-                    throw .indexNotFound(reads.index ?? "", table.name)
+                    throw .indexNotFound(reads.index ?? "", table: table.name)
                 }
             }
             if !isNew, self.reconciler.delay > 0 { table.status = .updating }
@@ -32,7 +32,7 @@ extension ControlPlane {
     }
 
     /// Gives a new replica this region's settings, in place of those of a former replica there.
-    private func initializeOverrides(
+    private func inheritReplicaSettings(
         of table: inout TableRecord,
         in region: RegionID,
         tableClass: TableClass?
@@ -41,10 +41,10 @@ extension ControlPlane {
         let inherited = table.tableClass(in: own) ?? .standard
         let isShared = tableClass == nil && inherited == table.settings.tableClass ?? .standard
         table[classOverride: region] =
-            isShared ? nil : ClassOverride(region: region, tableClass: tableClass ?? inherited)
+            isShared ? nil : TableClassOverride(region: region, tableClass: tableClass ?? inherited)
         for holder in table.capacityOwners {
             var override = table[holder][override: own]
-            (override.region, override.dates) = (region, ThroughputDates())
+            (override.region, override.dates) = (region, ThroughputChangeHistory())
             table[holder][override: region] = override
         }
     }
@@ -52,7 +52,7 @@ extension ControlPlane {
     // MARK: Table class
 
     /// Applies UpdateTable's `TableClass`, which `next` already has, to every replica.
-    func changeAllClasses(
+    func setTableClassEverywhere(
         of next: inout TableRecord,
         from table: TableRecord,
         to tableClass: TableClass
@@ -61,34 +61,34 @@ extension ControlPlane {
         if tableClass != table.settings.tableClass ?? .standard,
             let region = regions.first(where: { table[classOverride: $0] == nil })
         {
-            try self.countClassChange(&next.options.classChanges, in: region)
+            try self.recordTableClassChange(&next.options.classChanges, in: region)
         }
         next.options.classOverrides.removeAll { !regions.contains($0.region) }
         for override in next.options.classOverrides {
-            try self.changeClass(of: &next, in: override.region, to: tableClass)
+            try self.setTableClass(of: &next, in: override.region, to: tableClass)
         }
     }
 
-    private func changeClass(
+    private func setTableClass(
         of table: inout TableRecord,
         in region: RegionID,
         to tableClass: TableClass
     ) throws(ServiceError) {
-        var changes = table.classChanges(in: region)
+        var changes = table.tableClassChangeTimes(in: region)
         if tableClass != table.tableClass(in: region) ?? .standard {
-            try self.countClassChange(&changes, in: region)
+            try self.recordTableClassChange(&changes, in: region)
         }
         table[classOverride: region] =
-            ClassOverride(region: region, tableClass: tableClass, changes: changes)
+            TableClassOverride(region: region, tableClass: tableClass, changes: changes)
     }
 
     private static let classChangesMax = 2
 
     /// Records a change of a replica's class, or rejects the third in 30 days.
-    private func countClassChange(_ changes: inout [WallTime], in region: RegionID)
+    private func recordTableClassChange(_ changes: inout [WallTime], in region: RegionID)
         throws(ServiceError)
     {
-        let period = self.reconciler.time.span(of: .classChanges)
+        let period = self.reconciler.time.scaledDuration(of: .classChanges)
         changes.removeAll { $0.nanoseconds + period < self.wall.nanoseconds }
         guard changes.count < Self.classChangesMax else {
             let subject =
@@ -109,20 +109,20 @@ extension ControlPlane {
     /// Overrides a replica's read capacity; the table's own value removes the override.
     private func changeReadCapacity(
         of table: inout TableRecord,
-        _ holder: TableRecord.CapacityOwner,
+        owner holder: TableRecord.CapacityOwner,
         in region: RegionID,
         to reads: ReplicaReadCapacity
     ) throws(ServiceError) {
         let (mode, name) = (table.settings.billingMode, self.layout.name(of: region))
         guard reads.units == nil || mode == .provisioned else { throw .throughputOnDemand }
-        guard reads.unitsMax == nil || mode == .payPerRequest else { throw .boundsProvisioned }
+        guard reads.unitsMax == nil || mode == .payPerRequest else { throw .onDemandLimitOnProvisioned }
         var provision = table[holder]
         let present = provision.desiredCapacity(mode, in: region)
         var override = provision[override: region]
         if let units = reads.units {
             var wanted = present.provisioned
             wanted.readUnits = units
-            try AccountLimits().check(wanted, in: name, index: reads.index)
+            try AccountLimits().checkThroughput(wanted, in: name, index: reads.index)
             try override.dates.recordChange(
                 from: present.provisioned,
                 to: wanted,
@@ -138,7 +138,7 @@ extension ControlPlane {
             override.unitsMax = limit == provision.onDemand?.readUnitsMax ?? -1 ? nil : limit
         }
         provision[override: region] = override
-        provision.preserveWarmThroughput(present.warm, mode, in: region)
+        provision.preserveWarmThroughput(present.warm, mode: mode, in: region)
         table[holder] = provision
     }
 
@@ -153,12 +153,12 @@ extension ControlPlane {
         // Terraform reads the summary as an override, so an inherited class stays absent.
         if table[classOverride: region] != nil || table[classOverride: self.catalog.region] != nil {
             replica.tableClass = table.tableClass(in: region)
-            replica.classChangedAt = table.classChanges(in: region).last
+            replica.classChangedAt = table.tableClassChangeTimes(in: region).last
         }
         for holder in table.capacityOwners {
             let here = self.desiredCapacity(holder, of: table)
             let there = table[holder].desiredCapacity(table.settings.billingMode, in: region)
-            var reads = ReplicaReadCapacity(index: table.index(holder)?.name)
+            var reads = ReplicaReadCapacity(index: table.indexRecord(for: holder)?.name)
             if there.provisioned != here.provisioned { reads.units = there.provisioned.readUnits }
             if there.maxima != here.maxima { reads.unitsMax = there.maxima.readUnitsMax ?? -1 }
             if reads.units != nil || reads.unitsMax != nil { replica.reads.append(reads) }

@@ -3,24 +3,24 @@ import Primitives
 
 /// Decides operations on the resource policies of tables and streams.
 extension ControlPlane {
-    func getPolicy(of resource: DynamoResourceARN) throws(ServiceError) -> Decision {
+    func getPolicy(of resource: DynamoResourceARN) throws(ServiceError) -> OperationPlan {
         let (table, stream) = try self.owner(ofPolicy: resource)
         guard let policy = table.options[policyOf: stream] else {
             throw .policyNotFound(resource.arn)
         }
-        return .respond(.policy(text: policy.text, revision: policy.revision))
+        return .respond(.resourcePolicy(text: policy.text, revision: policy.revision))
     }
 
     /// Replaces a policy, or deletes it if `text` is nil.
     func setPolicy(of resource: DynamoResourceARN, to text: String?, expecting expected: String?)
-        throws(ServiceError) -> Decision
+        throws(ServiceError) -> OperationPlan
     {
         let (table, stream) = try self.owner(ofPolicy: resource)
         let present = table.options[policyOf: stream]
         let name = resource.streamLabel.map { "stream \($0)" } ?? "table \(table.name)"
         guard text != nil || present != nil else {
-            try Self.checkRevision(expected, against: nil, of: name, absence: "but \(name) has no associated policy.")
-            return .respond(.policy(revision: nil))
+            try Self.checkPolicyRevision(expected, against: nil, of: name, absence: "but \(name) has no associated policy.")
+            return .respond(.resourcePolicy(revision: nil))
         }
         // The stream of a deleted table has no table status to wait for.
         if self.catalog.table(table.id) != nil {
@@ -30,7 +30,7 @@ extension ControlPlane {
             }
         }
         let absence = "but no policy is associated to target \(name)."
-        try Self.checkRevision(expected, against: present, of: name, absence: absence)
+        try Self.checkPolicyRevision(expected, against: present, of: name, absence: absence)
         var next = table
         if text != present?.text {
             let revision = max(self.wall.nanoseconds / 1_000_000, (present?.revision ?? 0) + 1)
@@ -39,26 +39,26 @@ extension ControlPlane {
             }
         }
         let revision = (next.options[policyOf: stream] ?? present)?.revision
-        return self.proposeChange(table, to: next, response: .policy(revision: revision))
+        return self.proposeChange(table, to: next, response: .resourcePolicy(revision: revision))
     }
 
     /// Returns the table that stores a resource's policy, and when its stream was enabled.
     private func owner(ofPolicy resource: DynamoResourceARN) throws(ServiceError)
         -> (TableRecord, stream: WallTime?)
     {
-        guard resource.account == OwnAccount.id else {
+        guard resource.account == EmulatedAccount.id else {
             throw .validation(
                 "This action is only supported by accounts that match the resource owner’s "
                     + "account."
             )
         }
-        guard self.isLocal(resource) else {
-            throw .invalid("Invalid resource Arn: \(resource.arn)")
+        guard self.isInThisRegion(resource) else {
+            throw .invalidParameter("Invalid resource Arn: \(resource.arn)")
         }
         guard resource.subresource != nil else { return (try self.table(named: resource.table), nil) }
-        let keptFor = self.reconciler.streamsKeptFor
-        for table in self.catalog.liveOrSealedTables(named: resource.table) {
-            if let stream = table.stream(resource, at: self.wall, keptFor: keptFor) {
+        let keptFor = self.reconciler.streamRetention
+        for table in self.catalog.liveOrDeletedTables(named: resource.table) {
+            if let stream = table.findStream(resource, at: self.wall, retention: keptFor) {
                 return (table, stream.enabledAt)
             }
         }
@@ -73,7 +73,7 @@ extension ControlPlane {
     /// Rejects a revision that is not the policy's; `NO_POLICY` expects that there is none.
     ///
     /// `absence` ends the message if a revision is expected and there is no policy.
-    private static func checkRevision(
+    private static func checkPolicyRevision(
         _ expected: String?,
         against policy: ResourcePolicy?,
         of name: String,

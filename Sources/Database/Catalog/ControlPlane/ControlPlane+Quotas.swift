@@ -10,7 +10,7 @@ extension ControlPlane {
         guard self.limitsChanges else { return }
         for holder in next.capacityOwners {
             let wanted = self.desiredCapacity(holder, of: next)
-            let index = next.index(holder)?.name
+            let index = next.indexRecord(for: holder)?.name
             let present = table.flatMap { table in
                 table.capacityOwner(named: index).map { self.desiredCapacity($0, of: table) }
             }
@@ -18,8 +18,8 @@ extension ControlPlane {
             if wanted.warm != present?.warm { try self.checkQuota(wanted.warm, of: index) }
         }
         let limits = AccountLimits()
-        try self.checkAccountTotal("Read", units: \.readUnits, limit: limits.accountReadUnits, of: next, from: table)
-        try self.checkAccountTotal("Write", units: \.writeUnits, limit: limits.accountWriteUnits, of: next, from: table)
+        try self.checkAccountCapacity("Read", units: \.readUnits, limit: limits.accountReadUnits, of: next, from: table)
+        try self.checkAccountCapacity("Write", units: \.writeUnits, limit: limits.accountWriteUnits, of: next, from: table)
     }
 
     /// Rejects on-demand limits above the quota of a region, by default this one.
@@ -56,19 +56,19 @@ extension ControlPlane {
         )
     }
 
-    private func checkAccountTotal(
+    private func checkAccountCapacity(
         _ kind: String,
         units: KeyPath<ProvisionedThroughput, UInt64>,
         limit: Int,
         of next: TableRecord,
         from table: TableRecord?
     ) throws(ServiceError) {
-        func sum(_ table: TableRecord) -> UInt64 {
+        func totalUnits(_ table: TableRecord) -> UInt64 {
             table.capacityOwners.reduce(0) { $0 + self.desiredCapacity($1, of: table).provisioned[keyPath: units] }
         }
-        let (present, requested) = (table.map(sum) ?? 0, sum(next))
+        let (present, requested) = (table.map(totalUnits) ?? 0, totalUnits(next))
         guard requested > present else { return }
-        let reserved = self.catalog.visibleTables.reduce(0) { $0 + sum($1) }
+        let reserved = self.catalog.visibleTables.reduce(0) { $0 + totalUnits($1) }
         guard reserved + requested - present > limit else { return }
         let name = kind + "CapacityUnits"
         let own = "Current \(name) provisioned for the table and indexes: \(present). "

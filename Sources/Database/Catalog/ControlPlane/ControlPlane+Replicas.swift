@@ -10,16 +10,16 @@ extension ControlPlane {
         _ update: ReplicaUpdate
     ) throws(ServiceError) -> RegionID? {
         let isOfSettings = update == .update(region: self.regionName) && table.isGlobal
-        let region = isOfSettings ? self.catalog.region : try self.otherRegion(named: update.region)
+        let region = isOfSettings ? self.catalog.region : try self.resolveRemoteRegion(named: update.region)
         let own = self.catalog.region
         let id = GlobalTableID(region: own, table: table.id, createdAt: table.createdAt)
-        var global = table.global ?? GlobalState(id)
+        var global = table.global ?? GlobalTableState(id)
         let isMember = global[region] != nil && global.strong?.witness != region
         switch update {
         case .create:
             guard !isMember else { throw .replicaExists(table.name) }
             try self.checkWriteAutoScaling(table)
-            global.add(region, backfillSource: own, at: self.wall)
+            global.addRegion(region, backfillSource: own, at: self.wall)
             table.global = global
             // DynamoDB also enables the stream, because its replication reads it.
             table.settings.stream =
@@ -38,7 +38,7 @@ extension ControlPlane {
         return nil
     }
 
-    func otherRegion(named name: String) throws(ServiceError) -> RegionID {
+    func resolveRemoteRegion(named name: String) throws(ServiceError) -> RegionID {
         guard name != self.regionName else {
             throw .validation(
                 "Cannot add or delete the local region through ReplicaUpdates. "
@@ -58,7 +58,7 @@ extension ControlPlane {
     /// Requires on-demand or auto-scaled write capacity, because replicated writes consume it too.
     func checkWriteAutoScaling(_ table: TableRecord) throws(ServiceError) {
         guard table.settings.billingMode == .provisioned else { return }
-        for holder in table.capacityOwners where table.index(holder)?.status != .deleting {
+        for holder in table.capacityOwners where table.indexRecord(for: holder)?.status != .deleting {
             let scaling = table[holder].state.scaling
             guard scaling.contains(where: { $0.isWrite && $0.region == self.regionName }) else {
                 throw .validation(

@@ -10,9 +10,9 @@ extension ControlPlane {
     /// A page of `ListStreams`, by table and age.
     func listStreams(_ request: ListStreamsRequest) -> OperationResponse {
         var streams: [StreamSummary] = []
-        for record in self.catalog.sealedTables + self.catalog.tables
+        for record in self.catalog.deletedTables + self.catalog.tables
         where request.table == nil || record.name == request.table {
-            for stream in record.streams(at: self.wall, keptFor: self.reconciler.streamsKeptFor) {
+            for stream in record.readableStreams(at: self.wall, retention: self.reconciler.streamRetention) {
                 streams.append(record.summary(ofStream: stream.enabledAt, in: self.regionName))
             }
         }
@@ -29,7 +29,7 @@ extension ControlPlane {
 extension Catalog {
     /// Returns a new stream whose millisecond label follows all earlier labels for this table name.
     func newStream(_ view: StreamView, of table: String, at wall: WallTime) -> StreamDescription {
-        let former = self.liveOrSealedTables(named: table).flatMap(\.allStreams)
+        let former = self.liveOrDeletedTables(named: table).flatMap(\.allStreams)
         let last = former.map { $0.enabledAt.nanoseconds / 1_000_000 }.max() ?? 0
         let milliseconds = max(wall.nanoseconds / 1_000_000, last + 1)
         return StreamDescription(
@@ -46,18 +46,18 @@ extension TableRecord {
     }
 
     /// Returns the readable streams: those disabled within `keptFor`, then the enabled one.
-    public func streams(at now: WallTime, keptFor: Nanoseconds) -> [StreamDescription] {
+    public func readableStreams(at now: WallTime, retention: Nanoseconds) -> [StreamDescription] {
         // Hide shards that exist only for a Kinesis export.
-        let former = self.formerStreams(at: now, keptFor: keptFor).filter {
+        let former = self.disabledStreams(at: now, retention: retention).filter {
             $0.enabledAt != self.exportsSince
         }
         return former + (self.settings.stream.map { [$0] } ?? [])
     }
 
     /// Returns the disabled streams that are still retained.
-    func formerStreams(at now: WallTime, keptFor: Nanoseconds) -> [StreamDescription] {
+    func disabledStreams(at now: WallTime, retention: Nanoseconds) -> [StreamDescription] {
         self.options.formerStreams.filter { stream in
-            now.nanoseconds - min(now.nanoseconds, stream.disabledAt.nanoseconds) < keptFor
+            now.nanoseconds - min(now.nanoseconds, stream.disabledAt.nanoseconds) < retention
         }.map(\.stream)
     }
 
@@ -66,13 +66,13 @@ extension TableRecord {
     }
 
     /// Returns the readable stream that an ARN names.
-    public func stream(
+    public func findStream(
         _ name: DynamoResourceARN,
         at now: WallTime,
-        keptFor: Nanoseconds
+        retention: Nanoseconds
     ) -> StreamDescription? {
-        self.streams(at: now, keptFor: keptFor).first {
-            TimestampFormat.label($0.enabledAt) == name.streamLabel
+        self.readableStreams(at: now, retention: retention).first {
+            TimestampFormat.formatStreamLabel($0.enabledAt) == name.streamLabel
         }
     }
 }

@@ -9,9 +9,9 @@ extension ControlPlane {
     /// Changes the regions of a table that is strong, or is to be.
     ///
     /// - Returns: the regions in which its name must be free.
-    func changeStrongRegions(
+    func changeMRSCRegions(
         of table: inout TableRecord,
-        _ request: UpdateTableRequest,
+        by request: UpdateTableRequest,
         hasItems: Bool
     ) throws(ServiceError) -> [RegionID] {
         guard request.consistency == nil || !table.isGlobal else {
@@ -20,7 +20,7 @@ extension ControlPlane {
             )
         }
         guard request.isStrong else {
-            try self.removeStrongReplicas(of: &table, by: request)
+            try self.removeMRSCReplicas(of: &table, by: request)
             return []
         }
         let own = self.catalog.region
@@ -32,18 +32,18 @@ extension ControlPlane {
         }
         var others: [RegionID] = []
         for update in request.replicas + (request.witness.map { [$0] } ?? []) {
-            others.append(try self.otherRegion(named: update.region))
+            others.append(try self.resolveRemoteRegion(named: update.region))
         }
-        try self.checkMayBeStrong(table, hasItems: hasItems)
+        try self.checkMRSCEligibility(table, hasItems: hasItems)
         // A new ID keeps messages about the table's former replicas from affecting it.
-        var global = GlobalState(GlobalTableID(region: own, table: table.id, createdAt: self.wall))
-        global.strong = StrongRegions(voters: [own] + others, hasWitness: request.witness != nil)
-        for region in others { global.add(region, backfillSource: own, at: self.wall) }
+        var global = GlobalTableState(GlobalTableID(region: own, table: table.id, createdAt: self.wall))
+        global.strong = MRSCRegions(voters: [own] + others, hasWitness: request.witness != nil)
+        for region in others { global.addRegion(region, backfillSource: own, at: self.wall) }
         table.global = global
         return Array(others.prefix(request.replicas.count))
     }
 
-    private func checkMayBeStrong(_ table: TableRecord, hasItems: Bool) throws(ServiceError) {
+    private func checkMRSCEligibility(_ table: TableRecord, hasItems: Bool) throws(ServiceError) {
         guard table.options.locals.isEmpty else {
             throw .unsupportedWithMRSC("Local secondary indexes are not supported")
         }
@@ -62,7 +62,7 @@ extension ControlPlane {
         }
     }
 
-    private func removeStrongReplicas(of table: inout TableRecord, by request: UpdateTableRequest)
+    private func removeMRSCReplicas(of table: inout TableRecord, by request: UpdateTableRequest)
         throws(ServiceError)
     {
         let witness = table.global?.strong?.witness.flatMap { table.global?[$0]?.region }
@@ -87,7 +87,7 @@ extension ControlPlane {
             }
             table.global?.setStatus(of: witness, to: .deleting)
         }
-        guard table.global?.isSoleSurvivor(self.catalog.region) == true else { throw .strongReplicaAlone }
+        guard table.global?.isOnlyRemainingReplica(self.catalog.region) == true else { throw .strongReplicaAlone }
     }
 }
 

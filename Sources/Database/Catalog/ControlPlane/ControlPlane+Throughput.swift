@@ -18,7 +18,7 @@ extension ControlPlane {
             guard throughput != self.desiredCapacity(.table, of: table).provisioned else {
                 throw .throughputUnchanged(throughput, of: "the table", by: "the table")
             }
-            try AccountLimits().check(throughput, in: self.regionName)
+            try AccountLimits().checkThroughput(throughput, in: self.regionName)
         }
         guard mode != table.settings.billingMode else { return }
         settings.billingMode = mode
@@ -26,9 +26,9 @@ extension ControlPlane {
     }
 
     /// A table that is to be provisioned needs the throughput of each index.
-    func checkIndexes(
+    func requireIndexThroughput(
         of table: TableRecord,
-        switchedBy request: UpdateTableRequest
+        in request: UpdateTableRequest
     ) throws(ServiceError) {
         guard request.billingMode == .provisioned, table.settings.billingMode == .payPerRequest
         else { return }
@@ -38,7 +38,7 @@ extension ControlPlane {
         }
         let missing = live.map(\.name).filter { !given.contains($0) }
         guard missing.isEmpty else {
-            throw .invalid(
+            throw .invalidParameter(
                 "ProvisionedThroughput must be specified for index: "
                     + missing.joined(separator: ",")
             )
@@ -55,13 +55,13 @@ extension ControlPlane {
         let (throughput, onDemand, warm) = (requested.throughput, requested.onDemand, requested.warm)
         if mode == .payPerRequest {
             guard throughput == nil, onDemand != nil || warm != nil else {
-                throw .invalid(
+                throw .invalidParameter(
                     "The only Updates for index: \(index.name) when TableThroughputMode "
                         + "is PAY_PER_REQUEST can be to OnDemandThroughput, WarmThroughput"
                 )
             }
         } else if onDemand != nil {
-            throw .invalid(
+            throw .invalidParameter(
                 "MaxReadRequestUnits for OnDemandThroughput for index : \(index.name) "
                     + "cannot be specified when the table BillingMode is PROVISIONED"
             )
@@ -75,14 +75,14 @@ extension ControlPlane {
                     by: "index \(index.name)"
                 )
             }
-            try AccountLimits().check(throughput, in: self.regionName, index: index.name)
+            try AccountLimits().checkThroughput(throughput, in: self.regionName, index: index.name)
         }
     }
 }
 
 extension AccountLimits {
     /// Rejects throughput above the limit for one table or index.
-    func check(
+    func checkThroughput(
         _ throughput: ProvisionedThroughput,
         in region: String,
         index: String? = nil

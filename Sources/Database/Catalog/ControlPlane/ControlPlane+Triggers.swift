@@ -3,32 +3,32 @@ public import Primitives
 
 /// Manages event source mappings by Lambda's rules.
 extension ControlPlane {
-    func decide(_ operation: TriggerOperation) throws(ServiceError) -> Decision {
+    func planTriggerOperation(_ operation: TriggerOperation) throws(ServiceError) -> OperationPlan {
         switch operation {
         case .create(let source, let start, let changes):
             return try self.createTrigger(source: source, start: start, changes: changes)
         case .get(let id):
-            let (table, index) = try self.trigger(id)
+            let (table, index) = try self.findTrigger(id: id)
             let trigger = table.options.triggers[index]
-            return .respond(.trigger(trigger.description(in: self.regionName, table)))
+            return .respond(.triggerDescription(trigger.description(in: self.regionName, table: table)))
         case .list(let source, let function, let after, let limit):
             return .respond(self.listTriggers(source: source, function: function, after: after, limit: limit))
         case .update(let id, let changes):
-            let (table, index) = try self.trigger(id)
+            let (table, index) = try self.findTrigger(id: id)
             var next = table
             try next.options.triggers[index].settings.apply(changes, in: self.regionName)
             next.options.triggers[index].modifiedAt = self.wall
             return self.proposeTriggerChange(table, to: next, trigger: next.options.triggers[index], state: .updating)
         case .delete(let id):
-            let (table, index) = try self.trigger(id)
+            let (table, index) = try self.findTrigger(id: id)
             var next = table
             let removed = next.options.triggers.remove(at: index)
             return self.proposeTriggerChange(table, to: next, trigger: removed, state: .deleting)
         case .listTags(let arn):
-            let (table, index) = try self.trigger(arn: arn)
+            let (table, index) = try self.findTrigger(arn: arn)
             return .respond(.mappingTags(table.options.triggers[index].settings.tags))
         case .changeTags(let arn, let change):
-            let (table, index) = try self.trigger(arn: arn)
+            let (table, index) = try self.findTrigger(arn: arn)
             var next = table
             try next.options.triggers[index].settings.apply([change], in: self.regionName)
             return self.proposeChange(table, to: next, response: .done)
@@ -37,12 +37,12 @@ extension ControlPlane {
 
     private func createTrigger(
         source: DynamoResourceARN,
-        start: Trigger.Start,
+        start: Trigger.StartingPosition,
         changes: [TriggerChange]
-    ) throws(ServiceError) -> Decision {
-        let keptFor = self.reconciler.streamsKeptFor
+    ) throws(ServiceError) -> OperationPlan {
+        let keptFor = self.reconciler.streamRetention
         guard source.region == self.regionName, let table = self.catalog.table(named: source.table),
-            let stream = table.stream(source, at: self.wall, keptFor: keptFor)
+            let stream = table.findStream(source, at: self.wall, retention: keptFor)
         else { throw ServiceError(.invalidTrigger, "Stream not found: \(source.arn)") }
         var settings = TriggerSettings()
         try settings.apply(changes, in: self.regionName)
@@ -50,7 +50,7 @@ extension ControlPlane {
         where trigger.stream == stream.enabledAt && trigger.settings.function == settings.function
             && trigger.settings.qualifier == settings.qualifier
         {
-            let id = self.id(of: trigger, table)
+            let id = self.triggerID(of: trigger, in: table)
             throw ServiceError(
                 .triggerExists,
                 "The event source arn (\" \(source.arn) \") and function (\" \(settings.function) "
@@ -63,7 +63,7 @@ extension ControlPlane {
             throw ServiceError(.invalidTrigger, text)
         }
         let trigger = Trigger(
-            self.nextReaderNumber(of: table),
+            self.nextStreamReaderID(of: table),
             stream: stream.enabledAt,
             start,
             settings,
@@ -79,27 +79,27 @@ extension ControlPlane {
         to next: TableRecord,
         trigger: Trigger,
         state: TriggerDescription.State
-    ) -> Decision {
-        let description = trigger.description(in: self.regionName, table, state)
-        return self.proposeChange(table, to: next, response: .trigger(description))
+    ) -> OperationPlan {
+        let description = trigger.description(in: self.regionName, table: table, state: state)
+        return self.proposeChange(table, to: next, response: .triggerDescription(description))
     }
 
-    private func trigger(_ id: ResourceID) throws(ServiceError) -> (TableRecord, Int) {
+    private func findTrigger(id: ResourceID) throws(ServiceError) -> (TableRecord, Int) {
         for table in self.triggeringTables {
-            let index = table.options.triggers.firstIndex { self.id(of: $0, table) == id }
+            let index = table.options.triggers.firstIndex { self.triggerID(of: $0, in: table) == id }
             if let index { return (table, index) }
         }
         throw .noTrigger
     }
 
-    private func trigger(arn: String) throws(ServiceError) -> (TableRecord, Int) {
+    private func findTrigger(arn: String) throws(ServiceError) -> (TableRecord, Int) {
         guard let id = ResourceID(text: String(arn.suffix(36))) else {
             let text =
                 "Resource not found: \(arn.prefix(300)); only event source mappings have tags"
             throw ServiceError(.triggerNotFound, text)
         }
-        let (table, index) = try self.trigger(id)
-        guard table.options.triggers[index].description(in: self.regionName, table).arn == arn
+        let (table, index) = try self.findTrigger(id: id)
+        guard table.options.triggers[index].description(in: self.regionName, table: table).arn == arn
         else { throw .noTrigger }
         return (table, index)
     }
@@ -108,11 +108,11 @@ extension ControlPlane {
     /// delivered.
     private var triggeringTables: [TableRecord] {
         func hasTriggers(_ table: TableRecord) -> Bool { !table.options.triggers.isEmpty }
-        return self.catalog.sealedTables.filter(hasTriggers) + self.catalog.tables.filter(hasTriggers)
+        return self.catalog.deletedTables.filter(hasTriggers) + self.catalog.tables.filter(hasTriggers)
     }
 
-    private func id(of trigger: Trigger, _ table: TableRecord) -> ResourceID {
-        trigger.id(in: self.regionName, table.id)
+    private func triggerID(of trigger: Trigger, in table: TableRecord) -> ResourceID {
+        trigger.resourceID(in: self.regionName, table: table.id)
     }
 
     private func listTriggers(
@@ -122,7 +122,7 @@ extension ControlPlane {
         limit: Int
     ) -> OperationResponse {
         var found = self.triggeringTables.flatMap { table in
-            table.options.triggers.map { $0.description(in: self.regionName, table) }
+            table.options.triggers.map { $0.description(in: self.regionName, table: table) }
         }
         found.removeAll {
             source != nil && $0.stream.arn != source
@@ -132,22 +132,22 @@ extension ControlPlane {
             found.removeFirst(index + 1)
         }
         let page = Array(found.prefix(limit))
-        return .triggers(page, next: page.count < found.count ? page.last?.id : nil)
+        return .triggerPage(page, next: page.count < found.count ? page.last?.id : nil)
     }
 }
 
 extension Trigger {
-    public func id(in region: String, _ table: TableID) -> ResourceID {
+    public func resourceID(in region: String, table: TableID) -> ResourceID {
         ResourceID(of: "\(region)/\(table.number)/\(self.number)", seed: self.createdAt.nanoseconds)
     }
 
     public func description(
         in region: String,
-        _ table: TableRecord,
-        _ state: TriggerDescription.State? = nil
+        table: TableRecord,
+        state: TriggerDescription.State? = nil
     ) -> TriggerDescription {
         TriggerDescription(
-            self.id(in: region, table.id),
+            self.resourceID(in: region, table: table.id),
             table.summary(ofStream: self.stream, in: region),
             self,
             state ?? (self.settings.isEnabled ? .enabled : .disabled)

@@ -7,7 +7,7 @@ public import Primitives
 /// It only reads the catalog. Each change is one command, applied atomically. If the table changes
 /// first, the command has no effect and the request is decided again.
 public struct ControlPlane {
-    public enum Decision: Equatable {
+    public enum OperationPlan: Equatable {
         case respond(OperationResponse)
         /// Respond with the table's description.
         case describe(TableRecord)
@@ -54,22 +54,22 @@ public struct ControlPlane {
     ///
     /// `free` lists the regions that confirmed that a new replica's name is free. `hasItems` is
     /// whether a table that is to become strong is known to contain items.
-    public func decide(_ operation: TableOperation, free: [RegionID] = [], hasItems: Bool = false)
-        throws(ServiceError) -> Decision
+    public func planOperation(_ operation: TableOperation, nameFreeIn free: [RegionID] = [], hasItems: Bool = false)
+        throws(ServiceError) -> OperationPlan
     {
         switch operation {
         case .create(let request): return try self.createTable(request)
         case .describe(let name): return .describe(try self.table(named: name))
-        case .list(let request): return .respond(self.tableNames(request))
+        case .list(let request): return .respond(self.listTables(request))
         case .delete(let name): return try self.deleteTable(try self.table(named: name))
         case .update(let request):
             let table = try self.table(named: request.table)
-            if let update = request.disassociation { return try self.decide(update, of: table) }
-            return try self.updateTable(table, by: request, free: free, hasItems: hasItems)
-        case .option(let option): return try self.decide(option)
-        case .trigger(let trigger): return try self.decide(trigger)
+            if let update = request.disassociation { return try self.planDisassociation(update, of: table) }
+            return try self.updateTable(table, by: request, nameFreeIn: free, hasItems: hasItems)
+        case .option(let option): return try self.planOptionOperation(option)
+        case .trigger(let trigger): return try self.planTriggerOperation(trigger)
         case .listStreams(let request): return .respond(self.listStreams(request))
-        case .archive(let operation): return try self.decide(operation)
+        case .archive(let operation): return try self.planArchiveOperation(operation)
         }
     }
 
@@ -83,17 +83,17 @@ public struct ControlPlane {
         _ table: TableRecord,
         to next: TableRecord,
         response: OperationResponse? = nil
-    ) -> Decision {
+    ) -> OperationPlan {
         var next = next
         if let stream = table.settings.stream, next.settings.stream != stream {
             next.options.retireStream(stream, at: self.wall)
         }
-        let timestamped = next.timestamped(asChangeOf: table, by: self.catalog.region, at: self.wall)
+        let timestamped = next.timestampingChanges(from: table, by: self.catalog.region, at: self.wall)
         return .propose(.changeTable(timestamped), table: table.name, response: response)
     }
 
-    func createTable(_ request: CreateTableRequest, load: TableLoad? = nil) throws(ServiceError)
-        -> Decision
+    func createTable(_ request: CreateTableRequest, load: TableLoadJob? = nil) throws(ServiceError)
+        -> OperationPlan
     {
         if let present = self.catalog.table(named: request.table) {
             let status = self.description(of: present).status
@@ -106,9 +106,9 @@ public struct ControlPlane {
             throw ServiceError(.limitExceeded, text)
         }
         let limits = AccountLimits()
-        try limits.check(request.throughput, in: self.regionName)
+        try limits.checkThroughput(request.throughput, in: self.regionName)
         for index in request.globals {
-            try limits.check(index.throughput, in: self.regionName, index: index.name)
+            try limits.checkThroughput(index.throughput, in: self.regionName, index: index.name)
         }
         let isOnDemand = request.billingMode == .payPerRequest
         let settings = TableSettings(
@@ -134,10 +134,10 @@ public struct ControlPlane {
         return .propose(.createTable(record), table: request.table)
     }
 
-    private func deleteTable(_ table: TableRecord) throws(ServiceError) -> Decision {
+    private func deleteTable(_ table: TableRecord) throws(ServiceError) -> OperationPlan {
         guard !table.settings.isDeletionProtected else { throw .protectedTable }
         let status = self.description(of: table).status
-        guard table.serves(in: self.catalog.region) else { throw .tableInUse(table.name, status) }
+        guard table.isServing(in: self.catalog.region) else { throw .tableInUse(table.name, status) }
         guard table.options.globals.allSatisfy({ $0.status == .active }) else {
             throw .indexesInUse
         }
@@ -150,7 +150,7 @@ public struct ControlPlane {
         } else if self.reconciler.delay > 0 || table.options.archive?.isContinuous == true {
             next.status = .deleting
         } else {
-            return .propose(self.reconciler.deleteCommand(for: table), table: table.name)
+            return .propose(self.reconciler.makeDeleteCommand(for: table), table: table.name)
         }
         return self.proposeChange(table, to: next)
     }
@@ -158,11 +158,11 @@ public struct ControlPlane {
     private func updateTable(
         _ table: TableRecord,
         by request: UpdateTableRequest,
-        free: [RegionID],
+        nameFreeIn free: [RegionID],
         hasItems: Bool
-    ) throws(ServiceError) -> Decision {
+    ) throws(ServiceError) -> OperationPlan {
         let status = self.description(of: table).status
-        guard status == .active || status == .updating && self.isAllowedWhileUpdating(table, request) else {
+        guard status == .active || status == .updating && self.isAllowedWhileUpdating(table, request: request) else {
             throw self.inUseError(for: table, status: status, request: request)
         }
         // Deletion protection stays changeable, so that the table can be deleted.
@@ -172,37 +172,37 @@ public struct ControlPlane {
         var next = table
         try next.changeSettingsReplication(by: request)
         let update = request.replicas.first
-        // The ``TableKeyService`` has put the replicas' keys into the request.
+        // The ``TableKMSKeyService`` has put the replicas' keys into the request.
         if update != nil, let keys = request.encryption { next.options.encryption = keys }
         let isOfMembers = update.map { $0 != .update(region: $0.region) } == true
         if request.isStrong || request.witness != nil || table.isStrong && isOfMembers {
-            let added = try self.changeStrongRegions(of: &next, request, hasItems: hasItems)
+            let added = try self.changeMRSCRegions(of: &next, by: request, hasItems: hasItems)
             // If two regions delete each other, only the shared log can decide which one stays.
             if table.isStrong, self.catalog.bug != .catalogDissolvesAlone {
                 return .dissolve(table.id)
             }
-            try self.changeOverrides(of: &next, by: request)
+            try self.applyReplicaOverrides(of: &next, by: request)
             if let region = added.first(where: { !free.contains($0) }) { return .checkNameIsFree(region) }
         } else if update != nil {
             guard request.replicas.count == 1 || !isOfMembers else { throw .severalReplicas }
             var added: RegionID?
             for update in request.replicas { added = try self.changeReplicas(of: &next, update) }
-            try self.changeOverrides(of: &next, by: request)
+            try self.applyReplicaOverrides(of: &next, by: request)
             if let added, !free.contains(added) { return .checkNameIsFree(added) }
         } else {
-            next.settings = try self.settings(of: table, changedBy: request)
+            next.settings = try self.updatedSettings(of: table, changedBy: request)
             try self.changeOptions(of: &next, from: table, by: request)
         }
         try self.checkQuotas(of: next, from: table)
         if next.status == .updating || self.reconciler.delay > 0 {
-            next.retainCapacity(of: table, in: self.catalog.region)
+            next.keepPreviousCapacity(of: table, in: self.catalog.region)
         }
         return self.proposeChange(table, to: next)
     }
 
     /// Whether the request changes only deletion protection, or only indexes, which have their own
     /// limit.
-    private func isAllowedWhileUpdating(_ table: TableRecord, _ request: UpdateTableRequest) -> Bool {
+    private func isAllowedWhileUpdating(_ table: TableRecord, request: UpdateTableRequest) -> Bool {
         if request.changesOnlyProtection { return true }
         if table.global?.hasDisassociation == true { return false }
         let isSettled = table.global?.replicas.allSatisfy { $0.status == .active } ?? true
@@ -226,7 +226,7 @@ public struct ControlPlane {
         )
     }
 
-    private func settings(
+    private func updatedSettings(
         of table: TableRecord,
         changedBy request: UpdateTableRequest
     ) throws(ServiceError) -> TableSettings {
@@ -248,14 +248,14 @@ public struct ControlPlane {
                 throw .validation("Table has no stream to disable: TableName: \(table.name)")
             }
             guard !table.isGlobal || table.isStrong else {
-                throw .invalid("Disabling Stream is not allowed for a Global Table replica.")
+                throw .invalidParameter("Disabling Stream is not allowed for a Global Table replica.")
             }
             settings.stream = nil
         }
         return settings
     }
 
-    private func tableNames(_ request: ListTablesRequest) -> OperationResponse {
+    private func listTables(_ request: ListTablesRequest) -> OperationResponse {
         let start = request.exclusiveStart
         let all = self.catalog.visibleTables.map(\.name)
             .filter { start?.utf8.lexicographicallyPrecedes($0.utf8) != false }

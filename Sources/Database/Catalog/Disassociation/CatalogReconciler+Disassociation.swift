@@ -13,7 +13,7 @@ import Primitives
 ///    its later writes in an anti-entropy repair.
 extension CatalogReconciler {
     /// Returns the next change of the local replica's disassociation, if one is due.
-    func reconcileDisassociation(of table: TableRecord, _ global: GlobalState, _ catalog: Catalog)
+    func reconcileDisassociation(of table: TableRecord, global: GlobalTableState, in catalog: Catalog)
         -> CatalogCommand?
     {
         let phase = global[self.region]?.disassociation
@@ -22,26 +22,26 @@ extension CatalogReconciler {
             // The last replica has nothing to leave. If it gets replicas again, it is protected.
             guard phase != nil || !table.options.isDisassociationProtected else { return nil }
             next.options.isDisassociationProtected = true
-            next.global?.update(self.region) { $0.disassociation = nil }
-            return self.changeCommand(table, to: next)
+            next.global?.updateReplica(in: self.region) { $0.disassociation = nil }
+            return self.makeChangeCommand(from: table, to: next)
         }
         guard let phase else { return nil }
         guard !table.hasDenial else {
             // A replica without its permission or key cannot receive the writes: roll back.
-            next.global?.update(self.region) { $0.disassociation = nil }
-            return self.changeCommand(table, to: next)
+            next.global?.updateReplica(in: self.region) { $0.disassociation = nil }
+            return self.makeChangeCommand(from: table, to: next)
         }
-        guard table.status == .active, self.isAgreed(table.id, global) else { return nil }
+        guard table.status == .active, self.allReplicasAgree(on: table.id, global: global) else { return nil }
         guard phase == .draining else {
-            next.global?.update(self.region) { $0.disassociation = .draining }
-            return self.changeCommand(table, to: next)
+            next.global?.updateReplica(in: self.region) { $0.disassociation = .draining }
+            return self.makeChangeCommand(from: table, to: next)
         }
-        let drained = self.regions(.passedOn, of: table.id, global, catalog)
+        let drained = self.regionsWithProgress(.passedOn, of: table.id, global: global, in: catalog)
         guard
             global.replicas.allSatisfy({ $0.region == self.region || drained.contains($0.region) })
         else { return nil }
         let id = GlobalTableID(region: self.region, table: table.id, createdAt: self.unskewedTime)
-        next.global = GlobalState(id)
+        next.global = GlobalTableState(id)
         next.options.isDisassociationProtected = true
         return .changeTable(next)
     }
@@ -49,7 +49,7 @@ extension CatalogReconciler {
     /// Whether every replica is active and has confirmed exactly this version.
     ///
     /// A later version elsewhere may add a replica, which must get the writes too.
-    private func isAgreed(_ table: TableID, _ global: GlobalState) -> Bool {
+    private func allReplicasAgree(on table: TableID, global: GlobalTableState) -> Bool {
         let agreeing = self.confirmations.regions(withExactly: global.version, of: table)
         return global.replicas.allSatisfy {
             $0.status == .active && ($0.region == self.region || agreeing.contains($0.region))
@@ -64,7 +64,7 @@ extension CatalogReconciler {
             merged.global?.status(of: self.region) == .deleting
         else { return nil }
         var next = merged
-        next.global?.update(self.region) { ($0.status, $0.disassociation) = (.active, .announced) }
+        next.global?.updateReplica(in: self.region) { ($0.status, $0.disassociation) = (.active, .announced) }
         next.global?.requestRepair()
         return next
     }

@@ -4,8 +4,8 @@ import Primitives
 
 /// Accepts or rejects a disassociation, or a change of the protection against one.
 extension ControlPlane {
-    func decide(_ update: DisassociationUpdate, of table: TableRecord) throws(ServiceError)
-        -> Decision
+    func planDisassociation(_ update: DisassociationUpdate, of table: TableRecord) throws(ServiceError)
+        -> OperationPlan
     {
         if case .start(let region) = update, region != self.regionName {
             throw .validation(
@@ -31,7 +31,7 @@ extension ControlPlane {
         case .protect(let isEnabled): next.options.isDisassociationProtected = isEnabled
         case .start:
             try self.checkMayDisassociate(table)
-            next.global?.update(self.catalog.region) { $0.disassociation = .announced }
+            next.global?.updateReplica(in: self.catalog.region) { $0.disassociation = .announced }
         }
         if self.reconciler.delay > 0, next != table { next.status = .updating }
         return self.proposeChange(table, to: next)

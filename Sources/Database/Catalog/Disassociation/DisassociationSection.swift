@@ -11,7 +11,7 @@ public enum DisassociationPhase: UInt8, Sendable {
     case draining = 16
 }
 
-extension GlobalState {
+extension GlobalTableState {
     /// Whether any replica is being disassociated.
     public var hasDisassociation: Bool { self.replicas.contains { $0.disassociation != nil } }
 
@@ -21,13 +21,13 @@ extension GlobalState {
     }
 }
 
-extension PartitionReport {
+extension PartitionProgressReport {
     /// Reports that a destination has all of a partition's writes up to a boundary.
     ///
     /// The timestamp differs for each boundary, so a late report cannot count for a later attempt.
     public init(
         _ partition: PartitionID,
-        drainedTo replica: GlobalState.Replica,
+        drainedTo replica: GlobalTableState.Replica,
         at boundary: HybridTimestamp
     ) {
         self.init(.passedOn, partition, to: replica.region, since: max(replica.joined, boundary))
@@ -38,7 +38,7 @@ extension PartitionReport {
 ///
 /// A record also has this section while a replica's flags hold a ``DisassociationPhase``, which
 /// older nodes cannot decode.
-enum DisassociationSection: RecordSection {
+enum DisassociationSection: TableRecordSection {
     static let tag: UInt8 = 2
 
     static func isUsed(by table: TableRecord) -> Bool {
@@ -46,12 +46,12 @@ enum DisassociationSection: RecordSection {
     }
 
     static func encode(_ table: TableRecord, into writer: inout ByteWriter) {
-        writer.bool(table.options.isDisassociationProtected)
+        writer.writeBool(table.options.isDisassociationProtected)
     }
 
     static func decode(from reader: inout ByteReader, into table: inout TableRecord)
         throws(DecodingError)
     {
-        table.options.isDisassociationProtected = try reader.bool()
+        table.options.isDisassociationProtected = try reader.readBool()
     }
 }

@@ -5,14 +5,14 @@ public import Primitives
 /// Applies the catalog's split and merge commands.
 extension Catalog {
     /// The Raft groups of a table or index that a command created or dropped.
-    public struct LineageChange: Equatable, Sendable {
+    public struct RepartitionEffect: Equatable, Sendable {
         public var table: TableID
         public var created: [PartitionID] = []
         public var dropped: [PartitionID] = []
     }
 
     /// Returns the reason why a split or merge cannot begin, or nil if it can.
-    public func rejection(of plan: RepartitionPlan) -> RepartitionRejection? {
+    public func repartitionRejection(for plan: RepartitionPlan) -> RepartitionRejection? {
         do throws(RepartitionRejection) {
             _ = try self.childRanges(after: plan)
             return nil
@@ -23,25 +23,25 @@ extension Catalog {
 
     /// Whether a split or merge has moved a partition's keys to other partitions.
     public func isReplacedByChildren(_ id: PartitionID, in table: TableID) -> Bool {
-        !self.map.serves(id) && self.map.partitions(of: table) != nil
+        !self.map.isServing(id) && self.map.partitions(of: table) != nil
     }
 
-    public func ancestors(of id: PartitionID) -> [RetiredPartition] {
+    public func ancestorPartitions(of id: PartitionID) -> [RetiredPartition] {
         guard !self.lineage.retired.isEmpty, let home = self.tableID(of: id),
             let partition = self.placement(of: id)
         else { return [] }
-        return self.lineage.ancestors(of: id, partition.range, in: home)
+        return self.lineage.ancestors(of: id, range: partition.range, in: home)
     }
 
     /// Returns the serving and retired partitions of a table, which may hold undelivered writes.
     public func partitionsWithWrites(of table: TableID) -> [PlacedPartition] {
-        self.raftGroups(of: table).filter { !self.lineage.isFillingChild($0.id) }
+        self.raftGroups(of: table).filter { !self.lineage.isChildBeingCopied($0.id) }
     }
 
     /// The partitions that a table or index was placed with.
     public func initialPartitions(of home: TableID) -> ClosedRange<PartitionID> {
-        let first = self.map.firstInitialPartition(of: home) ?? self.sealed.map.firstInitialPartition(of: home)
-        let count = (self.liveOrSealedTable(home) ?? self.index(home)?.table)?.partitionCount
+        let first = self.map.firstInitialPartition(of: home) ?? self.retainedDeleted.map.firstInitialPartition(of: home)
+        let count = (self.liveOrDeletedTable(home) ?? self.findGlobalIndex(home)?.table)?.partitionCount
         guard let first, let count else { preconditionFailure("a table that is not placed") }
         return first...PartitionID(first.number + UInt64(count) - 1)
     }
@@ -49,7 +49,7 @@ extension Catalog {
     // MARK: Commands
 
     /// Applies a command; a late or duplicate one has no effect.
-    mutating func apply(_ command: LineageCommand) -> LineageChange? {
+    mutating func apply(_ command: SplitMergeCommand) -> RepartitionEffect? {
         switch command {
         case .begin(let plan, let cause, let time): return self.beginRepartition(plan, cause: cause, at: time)
         case .drain(let id): return self.advanceRepartition(id, from: .filling, to: .draining)
@@ -59,13 +59,13 @@ extension Catalog {
         case .abandon(let id, let time):
             let position = self.lineage.inFlight.firstIndex { $0.id == id && $0.phase != .closing }
             return position.map { self.abandonRepartition($0, at: time) }
-        case .recordDelivery(let id, let delivery): return self.recordDelivery(of: id, delivery)
+        case .recordDelivery(let id, let delivery): return self.recordRetiredDelivery(of: id, status: delivery)
         case .forget(let id):
-            guard let retired = self.lineage.retirement(of: id) else { return nil }
+            guard let retired = self.lineage.retiredPartition(id) else { return nil }
             self.lineage.retired.removeAll { $0.id == id }
-            self.map.removeInactive(id)
-            self.sealed.map.removeInactive(id)
-            return LineageChange(table: retired.table, dropped: [id])
+            self.map.removeInactivePartition(id)
+            self.retainedDeleted.map.removeInactivePartition(id)
+            return RepartitionEffect(table: retired.table, dropped: [id])
         }
     }
 
@@ -85,22 +85,22 @@ extension Catalog {
     }
 
     private mutating func advanceRepartition(_ id: PartitionID, from: Repartition.Phase, to: Repartition.Phase)
-        -> LineageChange?
+        -> RepartitionEffect?
     {
         guard let position = self.repartitionIndex(of: id, in: from),
-            self.isActive(self.lineage.inFlight[position].table)
+            self.isTableOrIndexActive(self.lineage.inFlight[position].table)
         else { return nil }
         self.lineage.inFlight[position].phase = to
-        return LineageChange(table: self.lineage.inFlight[position].table)
+        return RepartitionEffect(table: self.lineage.inFlight[position].table)
     }
 
     private mutating func beginRepartition(_ plan: RepartitionPlan, cause: Repartition.Cause, at time: WallTime)
-        -> LineageChange?
+        -> RepartitionEffect?
     {
         guard let (home, ranges) = try? self.childRanges(after: plan) else { return nil }
         let parents = plan.parents.compactMap { self.map.partition($0) }
         let generation = parents.reduce(0) { max($0, $1.generation) }
-        let children = self.addChildren(of: home, ranges, generation: min(generation, .max - 1) + 1)
+        let children = self.addChildPartitions(of: home, ranges: ranges, generation: min(generation, .max - 1) + 1)
         let halves = ranges.count > 1 ? ranges : parents.map(\.range)
         self.lineage.inFlight.append(
             Repartition(
@@ -113,10 +113,10 @@ extension Catalog {
                 beganAt: time
             )
         )
-        return LineageChange(table: home, created: children)
+        return RepartitionEffect(table: home, created: children)
     }
 
-    private mutating func finishRepartition(_ position: Int, at time: WallTime) -> LineageChange {
+    private mutating func finishRepartition(_ position: Int, at time: WallTime) -> RepartitionEffect {
         let repartition = self.lineage.endRepartition(position, as: .done, at: time)
         self.map.replaceParents(repartition.parents, with: repartition.children)
         for parent in repartition.parents.compactMap({ self.map.partition($0) }) {
@@ -129,30 +129,30 @@ extension Catalog {
                 )
             )
         }
-        return LineageChange(table: repartition.table)
+        return RepartitionEffect(table: repartition.table)
     }
 
-    private mutating func abandonRepartition(_ position: Int, at time: WallTime) -> LineageChange {
+    private mutating func abandonRepartition(_ position: Int, at time: WallTime) -> RepartitionEffect {
         let repartition = self.lineage.endRepartition(position, as: .abandoned, at: time)
-        for child in repartition.children { self.map.removeInactive(child) }
-        return LineageChange(table: repartition.table, dropped: repartition.children)
+        for child in repartition.children { self.map.removeInactivePartition(child) }
+        return RepartitionEffect(table: repartition.table, dropped: repartition.children)
     }
 
-    private mutating func recordDelivery(of id: PartitionID, _ delivery: RetiredDeliveryStatus) -> LineageChange? {
+    private mutating func recordRetiredDelivery(of id: PartitionID, status delivery: RetiredPartitionProgress) -> RepartitionEffect? {
         guard let position = self.lineage.retired.firstIndex(where: { $0.id == id }) else {
             return nil
         }
-        self.lineage.retired[position] = self.updatedRetirement(self.lineage.retired[position], with: delivery)
-        return LineageChange(table: self.lineage.retired[position].table)
+        self.lineage.retired[position] = self.updatedRetiredPartition(self.lineage.retired[position], with: delivery)
+        return RepartitionEffect(table: self.lineage.retired[position].table)
     }
 
     /// Merges delivery progress into a retired partition and drops triggers that no longer exist.
-    public func updatedRetirement(_ retired: RetiredPartition, with delivery: RetiredDeliveryStatus) -> RetiredPartition
+    public func updatedRetiredPartition(_ retired: RetiredPartition, with delivery: RetiredPartitionProgress) -> RetiredPartition
     {
         var next = retired
         if delivery.indexes { next.hasPendingIndexChanges = false }
         if delivery.regions { next.hasUnreplicatedChanges = false }
-        let triggers = self.liveOrSealedTable(retired.table)?.streamReaders.map(\.number) ?? []
+        let triggers = self.liveOrDeletedTable(retired.table)?.streamReaders.map(\.number) ?? []
         next.triggersDone = triggers.filter {
             retired.triggersDone.contains($0) || delivery.triggers.contains($0)
         }
@@ -165,13 +165,13 @@ extension Catalog {
     private func childRanges(after plan: RepartitionPlan) throws(RepartitionRejection) -> (
         TableID, [KeyRange]
     ) {
-        let parents = plan.parents.filter(self.map.serves).compactMap(self.map.partition)
+        let parents = plan.parents.filter(self.map.isServing).compactMap(self.map.partition)
         guard parents.count == plan.parents.count,
             let home = self.map.table(of: parents[0].id)
         else { throw .unknown }
-        guard self.isActive(home) else { throw .unsettled }
+        guard self.isTableOrIndexActive(home) else { throw .unsettled }
         guard self.table(home)?.isStrong != true else { throw .strong }
-        guard parents.allSatisfy({ self.lineage.repartition(of: $0.id) == nil }) else {
+        guard parents.allSatisfy({ self.lineage.activeRepartition(of: $0.id) == nil }) else {
             throw .inFlight
         }
         let ranges: [KeyRange]
@@ -193,27 +193,27 @@ extension Catalog {
             else { throw .notAdjacent }
             ranges = [joined]
         }
-        guard self.lineage.retired.count(where: { $0.table == home }) < Lineage.retiredMax else {
+        guard self.lineage.retired.count(where: { $0.table == home }) < PartitionLineage.retiredMax else {
             throw .retired
         }
-        guard self.lineage.inFlight.count < Lineage.inFlightMax else { throw .busy }
+        guard self.lineage.inFlight.count < PartitionLineage.inFlightMax else { throw .busy }
         return (home, ranges)
     }
 
     /// Whether a table or index serves, and is neither being made nor deleted.
-    func isActive(_ home: TableID) -> Bool {
-        let index = self.index(home)
+    func isTableOrIndexActive(_ home: TableID) -> Bool {
+        let index = self.findGlobalIndex(home)
         guard let table = index?.table ?? self.table(home) else { return false }
-        return table.serves(in: self.region) && !table.isBeingCreated(in: self.region)
+        return table.isServing(in: self.region) && !table.isBeingCreated(in: self.region)
             && index?.index.status != .creating && index?.index.status != .deleting
     }
 
-    func checkLineage(_ broken: inout InvariantViolations) {
+    func checkLineageInvariants(_ broken: inout InvariantViolations) {
         let named = self.lineage.inFlight.flatMap(\.children) + self.lineage.retired.map(\.id)
-        let aside = (self.map.tables + self.sealed.map.tables).flatMap(\.inactive).map(\.id)
+        let aside = (self.map.tables + self.retainedDeleted.map.tables).flatMap(\.inactive).map(\.id)
         broken.expect(named.sorted() == aside.sorted(), "groups that neither serve nor are named")
         for parent in self.lineage.inFlight.flatMap(\.parents) {
-            broken.expect(self.map.serves(parent), "parent \(parent.number) does not serve")
+            broken.expect(self.map.isServing(parent), "parent \(parent.number) does not serve")
         }
     }
 }

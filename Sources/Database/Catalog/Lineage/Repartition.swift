@@ -85,7 +85,7 @@ public struct RetiredPartition: Equatable, Sendable {
 }
 
 /// The consumers to which a retired partition has delivered all its changes.
-public struct RetiredDeliveryStatus: Equatable, Sendable {
+public struct RetiredPartitionProgress: Equatable, Sendable {
     public var indexes: Bool
     public var regions: Bool
     public var triggers: [UInt64]
@@ -98,13 +98,13 @@ public struct RetiredDeliveryStatus: Equatable, Sendable {
 }
 
 /// A catalog command for a split or merge, which it identifies by ``Repartition/id``.
-public enum LineageCommand: Equatable, Sendable {
+public enum SplitMergeCommand: Equatable, Sendable {
     case begin(RepartitionPlan, Repartition.Cause, at: WallTime)
     case drain(PartitionID)
     case close(PartitionID)
     case finish(PartitionID, at: WallTime)
     case abandon(PartitionID, at: WallTime)
-    case recordDelivery(PartitionID, RetiredDeliveryStatus)
+    case recordDelivery(PartitionID, RetiredPartitionProgress)
     /// Removes a retired partition that has nothing left to read.
     case forget(PartitionID)
 }

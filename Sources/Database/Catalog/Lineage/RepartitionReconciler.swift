@@ -2,7 +2,7 @@ import Placement
 public import Primitives
 
 /// A periodic report from a parent partition's leader to the catalog's leader.
-public enum LineageReport: Equatable, Sendable {
+public enum ParentPartitionReport: Equatable, Sendable {
     /// A parent's progress in copying to its children.
     public enum Progress: UInt8, Sendable {
         case copying
@@ -24,7 +24,7 @@ public enum LineageReport: Equatable, Sendable {
     }
 
     case parent(PartitionID, of: PartitionID, Progress)
-    case retired(PartitionID, RetiredDeliveryStatus, RetainedData)
+    case retired(PartitionID, RetiredPartitionProgress, RetainedData)
 }
 
 /// Advances splits and merges on the catalog's leader.
@@ -33,7 +33,7 @@ public enum LineageReport: Equatable, Sendable {
 public struct RepartitionReconciler {
     private struct ParentStatus {
         var repartition: PartitionID
-        var progress: LineageReport.Progress
+        var progress: ParentPartitionReport.Progress
         var receivedAt: Instant
     }
 
@@ -45,9 +45,9 @@ public struct RepartitionReconciler {
     /// Orphaned intents are resolved after two seconds.
     private static let drainTimeout: Nanoseconds = .seconds(3)
     /// The time for which a parent's progress report stays valid.
-    private static let freshness: Nanoseconds = .milliseconds(500)
+    private static let reportLifetime: Nanoseconds = .milliseconds(500)
     /// The minimum retention of an empty retired partition, which outlasts any request to it.
-    private static let keptMin: Nanoseconds = .seconds(10)
+    private static let retentionMin: Nanoseconds = .seconds(10)
 
     /// The retention period of a retired partition's conflicts.
     public var conflictsKeptFor: Nanoseconds
@@ -65,39 +65,39 @@ public struct RepartitionReconciler {
     ///
     /// Requests block while a parent is closed, so this cannot wait for the next pass.
     public mutating func handleReport(
-        _ report: LineageReport,
-        _ catalog: Catalog,
+        _ report: ParentPartitionReport,
+        catalog: Catalog,
         now: Instant,
         wall: WallTime
-    ) -> LineageCommand? {
+    ) -> SplitMergeCommand? {
         switch report {
         case .parent(let parent, let id, let progress):
-            guard let repartition = catalog.lineage.repartition(of: parent), repartition.id == id
+            guard let repartition = catalog.lineage.activeRepartition(of: parent), repartition.id == id
             else { return nil }
             // A completed transfer is final, although a new leader of the parent restarts from its
             // persisted cursor.
-            if self.status(of: parent, in: repartition)?.progress != .transferred {
+            if self.parentStatus(of: parent, in: repartition)?.progress != .transferred {
                 self.statuses[parent] = ParentStatus(repartition: id, progress: progress, receivedAt: now)
             }
             return self.nextCommand(for: repartition, now: now, wall: wall)
         case .retired(let id, let discharge, let remains):
-            guard let retired = catalog.lineage.retirement(of: id) else { return nil }
-            guard catalog.updatedRetirement(retired, with: discharge) == retired else {
+            guard let retired = catalog.lineage.retiredPartition(id) else { return nil }
+            guard catalog.updatedRetiredPartition(retired, with: discharge) == retired else {
                 return .recordDelivery(id, discharge)
             }
-            return self.canRemove(retired, remains, now: now, wall: wall) ? .forget(id) : nil
+            return self.canRemoveRetired(retired, retaining: remains, now: now, wall: wall) ? .forget(id) : nil
         }
     }
 
     /// Returns commands that abandon stalled repartitions.
-    public mutating func reconcile(_ catalog: Catalog, now: Instant, wall: WallTime) -> [LineageCommand]
+    public mutating func reconcile(_ catalog: Catalog, now: Instant, wall: WallTime) -> [SplitMergeCommand]
     {
         let lineage = catalog.lineage
         // This node received no reports while it was not the leader, so that gap is not a stall.
         let hasPaused = now.since(self.lastRound) > Self.stallTimeout / 4
         self.lastRound = now
-        self.statuses = self.statuses.filter { !hasPaused && lineage.repartition(of: $0.key) != nil }
-        self.emptySince = self.emptySince.filter { lineage.retirement(of: $0.key) != nil }
+        self.statuses = self.statuses.filter { !hasPaused && lineage.activeRepartition(of: $0.key) != nil }
+        self.emptySince = self.emptySince.filter { lineage.retiredPartition($0.key) != nil }
         let draining = lineage.inFlight.filter { $0.phase == .draining }
         self.drainingSince = Dictionary(
             uniqueKeysWithValues: draining.map { ($0.id, self.drainingSince[$0.id] ?? now) }
@@ -108,25 +108,25 @@ public struct RepartitionReconciler {
                 return true
             }
             let children = repartition.children.compactMap { catalog.map.partition($0) }
-            return self.isStuck(repartition, now: now) || !catalog.isActive(repartition.table)
+            return self.isStuck(repartition, now: now) || !catalog.isTableOrIndexActive(repartition.table)
                 || children.contains(where: catalog.lacksInitialQuorum)
         }.map { .abandon($0.id, at: wall) }
     }
 
-    private func status(of parent: PartitionID, in repartition: Repartition) -> ParentStatus? {
+    private func parentStatus(of parent: PartitionID, in repartition: Repartition) -> ParentStatus? {
         self.statuses[parent].flatMap { $0.repartition == repartition.id ? $0 : nil }
     }
 
-    private func nextCommand(for repartition: Repartition, now: Instant, wall: WallTime) -> LineageCommand? {
-        let statuses = repartition.parents.map { self.status(of: $0, in: repartition) }
+    private func nextCommand(for repartition: Repartition, now: Instant, wall: WallTime) -> SplitMergeCommand? {
+        let statuses = repartition.parents.map { self.parentStatus(of: $0, in: repartition) }
         if repartition.phase == .closing {
             let isOver = statuses.allSatisfy { $0?.progress == .transferred }
             return isOver ? .finish(repartition.id, at: wall) : nil
         }
         let isFilling = repartition.phase == .filling
-        let awaited: LineageReport.Progress = isFilling ? .caughtUp : .drained
+        let awaited: ParentPartitionReport.Progress = isFilling ? .caughtUp : .drained
         let isReady = statuses.allSatisfy { status in
-            status.map { $0.progress == awaited && now.since($0.receivedAt) <= Self.freshness } == true
+            status.map { $0.progress == awaited && now.since($0.receivedAt) <= Self.reportLifetime } == true
         }
         guard isReady else { return nil }
         return isFilling ? .drain(repartition.id) : .close(repartition.id)
@@ -136,7 +136,7 @@ public struct RepartitionReconciler {
         var isStuck = false
         for parent in repartition.parents {
             let status =
-                self.status(of: parent, in: repartition)
+                self.parentStatus(of: parent, in: repartition)
                 ?? ParentStatus(repartition: repartition.id, progress: .copying, receivedAt: now)
             self.statuses[parent] = status
             if now.since(status.receivedAt) > Self.stallTimeout { isStuck = true }
@@ -144,9 +144,9 @@ public struct RepartitionReconciler {
         return isStuck
     }
 
-    private mutating func canRemove(
+    private mutating func canRemoveRetired(
         _ retired: RetiredPartition,
-        _ remains: LineageReport.RetainedData,
+        retaining remains: ParentPartitionReport.RetainedData,
         now: Instant,
         wall: WallTime
     ) -> Bool {
@@ -157,6 +157,6 @@ public struct RepartitionReconciler {
         }
         let since = self.emptySince[retired.id] ?? now
         self.emptySince[retired.id] = since
-        return now.since(since) >= Self.keptMin
+        return now.since(since) >= Self.retentionMin
     }
 }

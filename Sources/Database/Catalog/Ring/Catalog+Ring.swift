@@ -11,12 +11,12 @@ extension Catalog {
     /// Returns the ID of the partition's replica on a node, or nil if it has none.
     public func replica(of id: PartitionID, on node: ReplicaID) -> ReplicaID? {
         guard id != .catalog else { return node }
-        return self.placement(of: id).flatMap { self.allReplicas(of: $0).first(where: node.sharesDisk) }
+        return self.placement(of: id).flatMap { self.allReplicas(of: $0).first(where: node.isSameNodeIncarnation) }
     }
 
     /// Every group but the catalog's own, with the token at which the ring places it.
-    public var placed: [(partition: PlacedPartition, token: Token)] {
-        self.hosted.flatMap { home in
+    public var placedPartitions: [(partition: PlacedPartition, token: HashToken)] {
+        self.hostedTableIDs.flatMap { home in
             self.raftGroups(of: home).map {
                 ($0, PartitionMap.placementToken(table: home, range: $0.range))
             }
@@ -24,10 +24,10 @@ extension Catalog {
     }
 
     /// The partitions whose placement differs from the ring's, with their desired nodes.
-    public var misplaced: [(partition: PlacedPartition, wanted: [NodeID])] {
+    public var misplacedPartitions: [(partition: PlacedPartition, wanted: [NodeID])] {
         // The ring may be too small while nodes are joining. Do not drop replicas for that.
         let copies = self.nodeList.desiredReplicaCount
-        return self.placed.compactMap { partition, token in
+        return self.placedPartitions.compactMap { partition, token in
             let wanted = self.ring.replicas(for: token, count: self.nodeList.replicationFactor)
             let isPlaced = wanted.allSatisfy(partition.isReplicated)
             return isPlaced && partition.replicas.count <= copies ? nil : (partition, wanted)
@@ -38,7 +38,7 @@ extension Catalog {
     /// changed.
     mutating func apply(_ command: RingCommand, at index: UInt64) -> [PartitionID] {
         switch command {
-        case .adoptLayout(let desired, let version): self.nodeList.adopt(desired, of: version, at: index)
+        case .adoptLayout(let desired, let version): self.nodeList.applyDesiredNodes(desired, layoutVersion: version, at: index)
         case .admit(let nodes): self.nodeList.changePhase(of: nodes, from: .joining, to: .filling, at: index)
         case .revertToJoining(let nodes): self.nodeList.changePhase(of: nodes, from: .filling, to: .joining, at: index)
         case .setMoveTarget(let id, let nodes, let since):
@@ -47,7 +47,7 @@ extension Catalog {
         case .finishMove(let id, let since):
             guard let move = self.moves[id], move.since == since else { break }
             self.setReplicas(of: id, to: move.target)
-            self.moves.finish(move)
+            self.moves.finishMove(move)
             return [id]
         case .preferLeaders(let shifts):
             for shift in shifts {
@@ -62,7 +62,7 @@ extension Catalog {
             return shifts.map(\.partition)
         case .finishRebalance(let changedAt):
             guard changedAt == self.nodeList.changedAt, self.moves.inFlight.isEmpty,
-                self.misplaced.isEmpty
+                self.misplacedPartitions.isEmpty
             else { break }
             self.nodeList.finishRebalance()
         }
@@ -73,7 +73,7 @@ extension Catalog {
     {
         guard let partition = self.placement(of: id), !self.nodeList.isBalanced,
             (self.moves[id]?.since ?? 0) == since,
-            since > 0 || self.moves.inFlight.count < RingLimits.movesMax,
+            since > 0 || self.moves.inFlight.count < RebalanceLimits.movesMax,
             (1...PlacementLimits.replicasMax).contains(nodes.count),
             Set(nodes).count == nodes.count,
             nodes.allSatisfy({ self.nodeList.isOnRing($0) || partition.isReplicated(on: $0) })
@@ -84,7 +84,7 @@ extension Catalog {
 
     private mutating func setReplicas(of id: PartitionID, to replicas: [ReplicaID]) {
         if !self.map.setReplicas(of: id, to: replicas) {
-            _ = self.sealed.map.setReplicas(of: id, to: replicas)
+            _ = self.retainedDeleted.map.setReplicas(of: id, to: replicas)
         }
     }
 
@@ -95,14 +95,14 @@ extension Catalog {
         self.moves.removeAll(where: gone.contains)
     }
 
-    func checkMoves(_ broken: inout InvariantViolations) {
+    func checkMoveInvariants(_ broken: inout InvariantViolations) {
         broken.expect(!self.nodeList.isBalanced || self.moves.inFlight.isEmpty, "moves at rest")
         for move in self.moves.inFlight {
             let name = "the move of partition \(move.partition.number)"
             let holders = self.placement(of: move.partition).map(self.allReplicas) ?? []
             broken.expect(move.target.allSatisfy(holders.contains), "\(name) aims at nobody's")
             broken.expect(Set(holders.map(\.node)).count == holders.count, "\(name) has twins")
-            broken.expect(holders.allSatisfy(self.isCurrent), "\(name) names a lost disk")
+            broken.expect(holders.allSatisfy(self.isOnCurrentDisk), "\(name) names a lost disk")
         }
     }
 }

@@ -4,7 +4,7 @@ public import Primitives
 ///
 /// The map keeps the old replicas until the group commits the target as its voters. No data is
 /// erased before then, so the move can be retargeted or reversed at any time.
-public struct Move: Equatable, Sendable {
+public struct PartitionMove: Equatable, Sendable {
     public let partition: PartitionID
     /// The desired voters, with the preferred leader first.
     public internal(set) var target: [ReplicaID]
@@ -20,14 +20,14 @@ public struct Move: Equatable, Sendable {
 /// A region's in-flight moves and the counts of finished ones.
 public struct PartitionMoves: Equatable, Sendable {
     /// In the order in which they began.
-    public private(set) var inFlight: [Move] = []
+    public private(set) var inFlight: [PartitionMove] = []
     /// The number of new replicas that became voters.
-    public private(set) var done: UInt64 = 0
+    public private(set) var completedCount: UInt64 = 0
     /// The number of new replicas that were abandoned.
-    public private(set) var undone: UInt64 = 0
+    public private(set) var abandonedCount: UInt64 = 0
     private var lastTenure: UInt16 = 0
 
-    public subscript(partition: PartitionID) -> Move? {
+    public subscript(partition: PartitionID) -> PartitionMove? {
         self.inFlight.first { $0.partition == partition }
     }
 
@@ -37,9 +37,9 @@ public struct PartitionMoves: Equatable, Sendable {
         from replicas: [ReplicaID],
         to nodes: [ReplicaID],
         since: UInt64,
-        _ bug: Bug?
+        _ bug: InjectedBug?
     ) {
-        var move = self[partition] ?? Move(partition: partition, target: [], extraReplicas: [], since: 0)
+        var move = self[partition] ?? PartitionMove(partition: partition, target: [], extraReplicas: [], since: 0)
         self.lastTenure = self.lastTenure == .max ? 1 : self.lastTenure + 1
         for var guest in nodes
         where !(replicas + move.extraReplicas).contains(where: { $0.node == guest.node }) {
@@ -56,9 +56,9 @@ public struct PartitionMoves: Equatable, Sendable {
         }
     }
 
-    mutating func finish(_ move: Move) {
-        self.done += UInt64(move.arriving.count)
-        self.undone += UInt64(move.extraReplicas.count - move.arriving.count)
+    mutating func finishMove(_ move: PartitionMove) {
+        self.completedCount += UInt64(move.arriving.count)
+        self.abandonedCount += UInt64(move.extraReplicas.count - move.arriving.count)
         self.removeAll { $0 == move.partition }
     }
 
@@ -68,40 +68,40 @@ public struct PartitionMoves: Equatable, Sendable {
 
     /// Updates the moves of a node that lost its disk, and invalidates their progress reports.
     mutating func replaceIncarnation(with replica: ReplicaID, at index: UInt64) {
-        func renewed(_ replicas: [ReplicaID]) -> [ReplicaID] {
+        func withNewIncarnation(_ replicas: [ReplicaID]) -> [ReplicaID] {
             replicas.map { $0.node == replica.node ? replica : $0 }
         }
         for (position, move) in self.inFlight.enumerated() {
-            self.inFlight[position].extraReplicas = renewed(move.extraReplicas)
-            self.inFlight[position].target = renewed(move.target)
+            self.inFlight[position].extraReplicas = withNewIncarnation(move.extraReplicas)
+            self.inFlight[position].target = withNewIncarnation(move.target)
             if move.target != self.inFlight[position].target { self.inFlight[position].since = index }
         }
     }
 
     func encode(into writer: inout ByteWriter) {
-        writer.varint(self.done)
-        writer.varint(self.undone)
-        writer.u16(self.lastTenure)
-        writer.list(self.inFlight) { writer, move in
-            writer.partition(move.partition)
-            writer.list(move.target) { $0.replica($1) }
-            writer.list(move.extraReplicas) { $0.replica($1) }
-            writer.varint(move.since)
+        writer.writeVarint(self.completedCount)
+        writer.writeVarint(self.abandonedCount)
+        writer.writeU16(self.lastTenure)
+        writer.writeList(self.inFlight) { writer, move in
+            writer.writePartitionID(move.partition)
+            writer.writeList(move.target) { $0.writeReplicaID($1) }
+            writer.writeList(move.extraReplicas) { $0.writeReplicaID($1) }
+            writer.writeVarint(move.since)
         }
     }
 }
 
 extension PartitionMoves {
     init(decoding reader: inout ByteReader) throws(DecodingError) {
-        self.done = try reader.varint()
-        self.undone = try reader.varint()
-        self.lastTenure = try reader.u16()
-        self.inFlight = try reader.list { reader throws(DecodingError) in
-            Move(
-                partition: try reader.partition(),
-                target: try reader.list { reader throws(DecodingError) in try reader.replica() },
-                extraReplicas: try reader.list { reader throws(DecodingError) in try reader.replica() },
-                since: try reader.varint()
+        self.completedCount = try reader.readVarint()
+        self.abandonedCount = try reader.readVarint()
+        self.lastTenure = try reader.readU16()
+        self.inFlight = try reader.readList { reader throws(DecodingError) in
+            PartitionMove(
+                partition: try reader.readPartitionID(),
+                target: try reader.readList { reader throws(DecodingError) in try reader.readReplicaID() },
+                extraReplicas: try reader.readList { reader throws(DecodingError) in try reader.readReplicaID() },
+                since: try reader.readVarint()
             )
         }
     }

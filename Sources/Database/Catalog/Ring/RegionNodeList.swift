@@ -65,7 +65,7 @@ public struct RegionNodeList: Equatable, Sendable {
 
     // MARK: Changes
 
-    mutating func adopt(_ desired: [DesiredNode], of version: UInt64, at index: UInt64) {
+    mutating func applyDesiredNodes(_ desired: [DesiredNode], layoutVersion version: UInt64, at index: UInt64) {
         guard version > self.layoutVersion else { return }
         self.layoutVersion = version
         // Ignore a layout that removes every node: the data has nowhere to go.
@@ -79,15 +79,15 @@ public struct RegionNodeList: Equatable, Sendable {
             self.entries.append(Entry(member: node.member, phase: .joining, hasSettled: false))
         }
         self.entries.sort { $0.node < $1.node }
-        for node in desired { self.update(node.member.node) { $0.applyDesiredState(node.state) } }
-        if self.entries != before { self.recordChange(at: index) }
+        for node in desired { self.updateEntry(for: node.member.node) { $0.applyDesiredState(node.state) } }
+        if self.entries != before { self.recordMembershipChange(at: index) }
     }
 
     /// Puts new nodes on the ring, or takes them off again.
     mutating func changePhase(of nodes: [NodeID], from: NodePhase, to: NodePhase, at index: UInt64) {
         let turning = nodes.filter { self[$0]?.phase == from }
-        for node in turning { self.update(node) { $0.phase = to } }
-        if !turning.isEmpty { self.recordChange(at: index) }
+        for node in turning { self.updateEntry(for: node) { $0.phase = to } }
+        if !turning.isEmpty { self.recordMembershipChange(at: index) }
     }
 
     /// Makes filled nodes settled and unneeded leaving nodes drained, once no move is left.
@@ -95,31 +95,31 @@ public struct RegionNodeList: Equatable, Sendable {
         for entry in self.entries {
             let isNeeded = self.isOnRing(entry.node) || self.voters.contains(entry.node)
             if entry.phase == .filling {
-                self.update(entry.node) { ($0.phase, $0.hasSettled) = (.settled, true) }
+                self.updateEntry(for: entry.node) { ($0.phase, $0.hasSettled) = (.settled, true) }
             } else if entry.phase == .leaving, !isNeeded {
-                self.update(entry.node) { ($0.phase, $0.hasSettled) = (.drained, false) }
+                self.updateEntry(for: entry.node) { ($0.phase, $0.hasSettled) = (.drained, false) }
             }
         }
         self.isBalanced = true
     }
 
     /// - Returns: false when the node is unknown, or has as late an incarnation already.
-    mutating func register(_ replica: ReplicaID, boot: UInt64, firstPlaced: PartitionID) -> Bool {
+    mutating func registerIncarnation(_ replica: ReplicaID, boot: UInt64, firstPlaced: PartitionID) -> Bool {
         guard let known = self[replica.node], known.incarnation < replica.incarnation else {
             return false
         }
-        self.update(replica.node) {
+        self.updateEntry(for: replica.node) {
             ($0.incarnation, $0.boot, $0.firstPlaced) = (replica.incarnation, boot, firstPlaced)
         }
         return true
     }
 
-    private mutating func update(_ node: NodeID, _ change: (inout Entry) -> Void) {
+    private mutating func updateEntry(for node: NodeID, _ change: (inout Entry) -> Void) {
         guard let index = self.entries.firstIndex(where: { $0.node == node }) else { return }
         change(&self.entries[index])
     }
 
-    private mutating func recordChange(at index: UInt64) {
+    private mutating func recordMembershipChange(at index: UInt64) {
         self.changedAt = index
         self.isBalanced = false
         self.updateRingAndVoters()
@@ -128,9 +128,9 @@ public struct RegionNodeList: Equatable, Sendable {
     // MARK: Derived state
 
     private mutating func updateRingAndVoters() {
-        let members = self.candidates(atLeast: self.replicationFactor).sorted { $0.node < $1.node }
+        let members = self.eligibleMembers(atLeast: self.replicationFactor).sorted { $0.node < $1.node }
         if members != self.ring.members { self.ring = HashRing(members) }
-        let candidates = self.candidates(atLeast: 3)
+        let candidates = self.eligibleMembers(atLeast: 3)
         var chosen: [RingMember] = []
         for member in candidates where !chosen.contains(where: { $0.zone == member.zone }) {
             chosen.append(member)
@@ -140,7 +140,7 @@ public struct RegionNodeList: Equatable, Sendable {
     }
 
     /// Returns the active nodes, plus leaving nodes whose replacements have not joined yet.
-    private func candidates(atLeast count: Int) -> [RingMember] {
+    private func eligibleMembers(atLeast count: Int) -> [RingMember] {
         func members(_ phases: NodePhase...) -> [RingMember] {
             self.entries.filter { phases.contains($0.phase) }.map(\.member)
         }
@@ -179,32 +179,32 @@ extension RegionNodeList.Entry {
 
 extension RegionNodeList {
     func encode(into writer: inout ByteWriter) {
-        writer.varint(self.layoutVersion)
-        writer.varint(self.changedAt)
-        writer.bool(self.isBalanced)
-        writer.list(self.entries) { writer, entry in
+        writer.writeVarint(self.layoutVersion)
+        writer.writeVarint(self.changedAt)
+        writer.writeBool(self.isBalanced)
+        writer.writeList(self.entries) { writer, entry in
             entry.member.encode(into: &writer)
-            writer.u8(entry.phase.rawValue)
-            writer.bool(entry.hasSettled)
-            writer.u32(entry.incarnation)
-            writer.varint(entry.boot)
-            writer.partition(entry.firstPlaced)
+            writer.writeU8(entry.phase.rawValue)
+            writer.writeBool(entry.hasSettled)
+            writer.writeU32(entry.incarnation)
+            writer.writeVarint(entry.boot)
+            writer.writePartitionID(entry.firstPlaced)
         }
     }
 
     mutating func restore(from reader: inout ByteReader) throws(DecodingError) {
-        self.layoutVersion = try reader.varint()
-        self.changedAt = try reader.varint()
-        self.isBalanced = try reader.bool()
+        self.layoutVersion = try reader.readVarint()
+        self.changedAt = try reader.readVarint()
+        self.isBalanced = try reader.readBool()
         let initialMembers = self.entries.map(\.node)
-        self.entries = try reader.list { reader throws(DecodingError) in
+        self.entries = try reader.readList { reader throws(DecodingError) in
             Entry(
                 member: try RingMember(decoding: &reader),
-                phase: try reader.enumCase(),
-                hasSettled: try reader.bool(),
-                incarnation: try reader.u32(),
-                boot: try reader.varint(),
-                firstPlaced: try reader.partition()
+                phase: try reader.readEnum(),
+                hasSettled: try reader.readBool(),
+                incarnation: try reader.readU32(),
+                boot: try reader.readVarint(),
+                firstPlaced: try reader.readPartitionID()
             )
         }
         // Reject a foreign or invalid list, which would place partitions on nonexistent nodes.
@@ -218,16 +218,16 @@ extension RegionNodeList {
 
 extension RingMember {
     func encode(into writer: inout ByteWriter) {
-        writer.u16(self.node.index)
-        writer.block(Array(self.name.utf8))
-        writer.block(Array(self.zone.utf8))
+        writer.writeU16(self.node.index)
+        writer.writeSizedBytes(Array(self.name.utf8))
+        writer.writeSizedBytes(Array(self.zone.utf8))
     }
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
         self.init(
-            node: NodeID(try reader.u16()),
-            name: String(decoding: try reader.block(), as: UTF8.self),
-            zone: String(decoding: try reader.block(), as: UTF8.self)
+            node: NodeID(try reader.readU16()),
+            name: String(decoding: try reader.readSizedBytes(), as: UTF8.self),
+            zone: String(decoding: try reader.readSizedBytes(), as: UTF8.self)
         )
     }
 }

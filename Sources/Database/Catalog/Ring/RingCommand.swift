@@ -15,70 +15,70 @@ public enum RingCommand: Equatable, Sendable {
     case setMoveTarget(PartitionID, at: [NodeID], since: UInt64)
     /// The group has committed the target as its voters.
     case finishMove(PartitionID, since: UInt64)
-    case preferLeaders([LeaderBalance.Shift])
+    case preferLeaders([LeaderBalancer.LeaderTransfer])
     /// Completes the rebalance for the node list that last changed at this log index.
     case finishRebalance(UInt64)
 
     func encode(into writer: inout ByteWriter) {
         switch self {
         case .adoptLayout(let desired, let version):
-            writer.u8(1)
-            writer.list(desired) { writer, node in
+            writer.writeU8(1)
+            writer.writeList(desired) { writer, node in
                 node.member.encode(into: &writer)
-                writer.u8(node.state.rawValue)
+                writer.writeU8(node.state.rawValue)
             }
-            writer.varint(version)
+            writer.writeVarint(version)
         case .admit(let nodes):
-            writer.u8(2)
-            writer.list(nodes) { $0.u16($1.index) }
+            writer.writeU8(2)
+            writer.writeList(nodes) { $0.writeU16($1.index) }
         case .revertToJoining(let nodes):
-            writer.u8(3)
-            writer.list(nodes) { $0.u16($1.index) }
+            writer.writeU8(3)
+            writer.writeList(nodes) { $0.writeU16($1.index) }
         case .setMoveTarget(let partition, let nodes, let since):
-            writer.u8(4)
-            writer.partition(partition)
-            writer.list(nodes) { $0.u16($1.index) }
-            writer.varint(since)
+            writer.writeU8(4)
+            writer.writePartitionID(partition)
+            writer.writeList(nodes) { $0.writeU16($1.index) }
+            writer.writeVarint(since)
         case .finishMove(let partition, let since):
-            writer.u8(5)
-            writer.partition(partition)
-            writer.varint(since)
+            writer.writeU8(5)
+            writer.writePartitionID(partition)
+            writer.writeVarint(since)
         case .preferLeaders(let shifts):
-            writer.u8(6)
-            writer.list(shifts) { writer, shift in
-                writer.partition(shift.partition)
-                writer.u16(shift.leader.index)
+            writer.writeU8(6)
+            writer.writeList(shifts) { writer, shift in
+                writer.writePartitionID(shift.partition)
+                writer.writeU16(shift.leader.index)
             }
         case .finishRebalance(let changedAt):
-            writer.u8(7)
-            writer.varint(changedAt)
+            writer.writeU8(7)
+            writer.writeVarint(changedAt)
         }
     }
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
-        switch try reader.u8() {
+        switch try reader.readU8() {
         case 1:
-            let desired = try reader.list { reader throws(DecodingError) in
-                RegionNodeList.DesiredNode(try RingMember(decoding: &reader), try reader.enumCase())
+            let desired = try reader.readList { reader throws(DecodingError) in
+                RegionNodeList.DesiredNode(try RingMember(decoding: &reader), try reader.readEnum())
             }
-            self = .adoptLayout(desired, layout: try reader.varint())
-        case 2: self = .admit(try Self.nodes(&reader))
-        case 3: self = .revertToJoining(try Self.nodes(&reader))
+            self = .adoptLayout(desired, layout: try reader.readVarint())
+        case 2: self = .admit(try Self.decodeNodeIDs(from: &reader))
+        case 3: self = .revertToJoining(try Self.decodeNodeIDs(from: &reader))
         case 4:
-            let partition = try reader.partition()
-            self = .setMoveTarget(partition, at: try Self.nodes(&reader), since: try reader.varint())
-        case 5: self = .finishMove(try reader.partition(), since: try reader.varint())
+            let partition = try reader.readPartitionID()
+            self = .setMoveTarget(partition, at: try Self.decodeNodeIDs(from: &reader), since: try reader.readVarint())
+        case 5: self = .finishMove(try reader.readPartitionID(), since: try reader.readVarint())
         case 6:
-            let shifts = try reader.list { reader throws(DecodingError) in
-                LeaderBalance.Shift(try reader.partition(), to: NodeID(try reader.u16()))
+            let shifts = try reader.readList { reader throws(DecodingError) in
+                LeaderBalancer.LeaderTransfer(try reader.readPartitionID(), to: NodeID(try reader.readU16()))
             }
             self = .preferLeaders(shifts)
-        case 7: self = .finishRebalance(try reader.varint())
+        case 7: self = .finishRebalance(try reader.readVarint())
         default: throw DecodingError(offset: reader.offset - 1)
         }
     }
 
-    private static func nodes(_ reader: inout ByteReader) throws(DecodingError) -> [NodeID] {
-        try reader.list { reader throws(DecodingError) in NodeID(try reader.u16()) }
+    private static func decodeNodeIDs(from reader: inout ByteReader) throws(DecodingError) -> [NodeID] {
+        try reader.readList { reader throws(DecodingError) in NodeID(try reader.readU16()) }
     }
 }

@@ -2,7 +2,7 @@ public import Placement
 public import Primitives
 
 /// Limits on rebalancing.
-public enum RingLimits {
+public enum RebalanceLimits {
     /// Replicas that are filled at once in a region: as many as one node sends snapshots.
     static let arrivalsMax = 4
     /// The maximum number of in-flight moves, including stalled ones.
@@ -50,34 +50,34 @@ public struct RingReconciler {
     public init() {}
 
     /// The leader of a group works on a move, or has committed its target.
-    public mutating func recordProgress(of move: Move, isDone: Bool, now: Instant) {
+    public mutating func recordProgress(of move: PartitionMove, isDone: Bool, now: Instant) {
         self.statuses[move.partition] = MoveStatus(since: move.since, isDone: isDone, receivedAt: now)
     }
 
     /// Whether there is anything to reconcile.
-    public static func isNeeded(_ catalog: Catalog, _ layout: ClusterLayout) -> Bool {
+    public static func needsReconciling(_ catalog: Catalog, layout: ClusterLayout) -> Bool {
         !catalog.nodeList.isBalanced || layout.version > catalog.nodeList.layoutVersion
             || catalog.nodeList.entries.contains { $0.phase == .joining }
     }
 
     public mutating func reconcile(
         _ catalog: Catalog,
-        _ layout: ClusterLayout,
-        _ view: NodeLiveness,
+        layout: ClusterLayout,
+        liveness view: NodeLiveness,
         now: Instant
     ) -> [RingCommand] {
         guard catalog.version != self.proposed.version || self.proposed.until <= now else {
             return []
         }
-        self.syncStatuses(with: catalog.moves, now: now)
+        self.syncMoveStatuses(with: catalog.moves, now: now)
         let commands =
-            Self.phaseChange(catalog, layout, view).map { [$0] } ?? self.rebalanceCommands(catalog, view, now)
-        if !commands.isEmpty { self.proposed = (catalog.version, now + RingLimits.retry) }
+            Self.nextMembershipCommand(catalog, layout: layout, liveness: view).map { [$0] } ?? self.planRebalance(catalog, liveness: view, now: now)
+        if !commands.isEmpty { self.proposed = (catalog.version, now + RebalanceLimits.retry) }
         return commands
     }
 
     /// Keeps exactly one status per move, giving a new move a full timeout to report.
-    private mutating func syncStatuses(with moves: PartitionMoves, now: Instant) {
+    private mutating func syncMoveStatuses(with moves: PartitionMoves, now: Instant) {
         let known = self.statuses
         self.statuses = [:]
         for move in moves.inFlight {
@@ -89,10 +89,10 @@ public struct RingReconciler {
 
     // MARK: Nodes
 
-    private static func phaseChange(
+    private static func nextMembershipCommand(
         _ catalog: Catalog,
-        _ layout: ClusterLayout,
-        _ view: NodeLiveness
+        layout: ClusterLayout,
+        liveness view: NodeLiveness
     ) -> RingCommand? {
         if layout.version > catalog.nodeList.layoutVersion {
             let members = layout.members.filter { $0.region == catalog.region }
@@ -102,12 +102,12 @@ public struct RingReconciler {
         let silent = entries.filter { $0.phase == .filling && view.absent.contains($0.node) }
         guard silent.isEmpty else { return .revertToJoining(silent.map(\.node)) }
         let ready = entries.filter { $0.phase == .joining && view.present.contains($0.node) }
-        return ready.isEmpty || Self.awaitsNodes(catalog, view) ? nil : .admit(ready.map(\.node))
+        return ready.isEmpty || Self.awaitsJoiningNodes(catalog, liveness: view) ? nil : .admit(ready.map(\.node))
     }
 
     /// Whether to wait for more joining nodes, because admitting them separately would move data
     /// twice.
-    private static func awaitsNodes(_ catalog: Catalog, _ view: NodeLiveness) -> Bool {
+    private static func awaitsJoiningNodes(_ catalog: Catalog, liveness view: NodeLiveness) -> Bool {
         catalog.nodeList.entries.contains {
             $0.phase == .joining && !view.present.contains($0.node)
                 && !view.absent.contains($0.node)
@@ -116,28 +116,28 @@ public struct RingReconciler {
 
     // MARK: Partitions
 
-    private func rebalanceCommands(_ catalog: Catalog, _ view: NodeLiveness, _ now: Instant) -> [RingCommand] {
+    private func planRebalance(_ catalog: Catalog, liveness view: NodeLiveness, now: Instant) -> [RingCommand] {
         guard !catalog.nodeList.isBalanced else { return [] }
         var commands: [RingCommand] = []
-        var room = RingLimits.arrivalsMax
+        var room = RebalanceLimits.arrivalsMax
         for move in catalog.moves.inFlight {
             guard let status = self.statuses[move.partition] else { continue }
             let isStuck = move.target.contains { view.absent.contains($0.node) }
             if status.isDone {
                 commands.append(.finishMove(move.partition, since: move.since))
-            } else if let other = Self.alternativeTarget(of: move, catalog, view) {
+            } else if let other = Self.alternativeMoveTarget(of: move, catalog: catalog, liveness: view) {
                 commands.append(.setMoveTarget(move.partition, at: other, since: move.since))
-            } else if !isStuck, now.since(status.receivedAt) <= RingLimits.timeout {
+            } else if !isStuck, now.since(status.receivedAt) <= RebalanceLimits.timeout {
                 room -= max(1, move.arriving.count)
             }
         }
-        guard room > 0, !Self.awaitsNodes(catalog, view) else { return commands }
-        let misplaced = catalog.misplaced
+        guard room > 0, !Self.awaitsJoiningNodes(catalog, liveness: view) else { return commands }
+        let misplaced = catalog.misplacedPartitions
         for (partition, wanted) in misplaced where room > 0 && catalog.moves[partition.id] == nil {
-            let target = Self.target(of: partition, wanted, catalog.nodeList, view)
+            let target = Self.chooseTargetNodes(for: partition, wanted: wanted, nodeList: catalog.nodeList, liveness: view)
             let arrivals = target.count { !partition.isReplicated(on: $0) }
             guard arrivals > 0 || target.count < partition.replicas.count,
-                arrivals <= room || room == RingLimits.arrivalsMax
+                arrivals <= room || room == RebalanceLimits.arrivalsMax
             else { continue }
             commands.append(.setMoveTarget(partition.id, at: target, since: 0))
             room -= max(1, arrivals)
@@ -145,14 +145,14 @@ public struct RingReconciler {
         guard misplaced.isEmpty, catalog.moves.inFlight.isEmpty else { return commands }
         // Preferred leaders are made even; only partitions that serve clients count.
         let serving = catalog.tableAndIndexIDs.flatMap(catalog.partitions(of:))
-        let shifts = LeaderBalance.shifts(of: serving, limit: RingLimits.shiftsMax)
+        let shifts = LeaderBalancer.planTransfers(for: serving, limit: RebalanceLimits.shiftsMax)
         guard shifts.isEmpty else { return [.preferLeaders(shifts)] }
         let hasVoters = view.voters?.sorted() == catalog.nodeList.voters.sorted()
         return hasVoters ? [.finishRebalance(catalog.nodeList.changedAt)] : []
     }
 
     /// Where a move is to go instead, if it waits for a node that it can do without.
-    private static func alternativeTarget(of move: Move, _ catalog: Catalog, _ view: NodeLiveness) -> [NodeID]? {
+    private static func alternativeMoveTarget(of move: PartitionMove, catalog: Catalog, liveness view: NodeLiveness) -> [NodeID]? {
         let unavailable = move.target.map(\.node).filter {
             view.absent.contains($0) || !catalog.nodeList.isOnRing($0)
         }
@@ -161,17 +161,17 @@ public struct RingReconciler {
         else { return nil }
         let token = PartitionMap.placementToken(table: home, range: partition.range)
         let wanted = catalog.ring.replicas(for: token, count: catalog.nodeList.replicationFactor)
-        let other = Self.target(of: partition, wanted, catalog.nodeList, view)
+        let other = Self.chooseTargetNodes(for: partition, wanted: wanted, nodeList: catalog.nodeList, liveness: view)
         return unavailable.allSatisfy(other.contains) ? nil : other
     }
 
     /// Returns the desired nodes that can take a replica now, padded with current nodes, live ones
     /// first.
-    private static func target(
-        of partition: PlacedPartition,
-        _ wanted: [NodeID],
-        _ nodeList: RegionNodeList,
-        _ view: NodeLiveness
+    private static func chooseTargetNodes(
+        for partition: PlacedPartition,
+        wanted: [NodeID],
+        nodeList: RegionNodeList,
+        liveness view: NodeLiveness
     ) -> [NodeID] {
         let holders = partition.replicas.map(\.node)
         var target = wanted.filter { holders.contains($0) || view.present.contains($0) }

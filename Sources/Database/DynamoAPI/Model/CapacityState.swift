@@ -25,13 +25,13 @@ public struct EffectiveCapacity: Equatable, Sendable {
 }
 
 /// One replica's override of a global table's read capacity.
-public struct ReadOverride: Equatable, Sendable {
+public struct ReadCapacityOverride: Equatable, Sendable {
     public var region: RegionID
     public var units: UInt64?
     /// The on-demand read limit; -1 means none, although the table has one.
     public var unitsMax: Int?
     /// The replica's own history of increases and decreases.
-    public var dates = ThroughputDates()
+    public var dates = ThroughputChangeHistory()
 
     public init(region: RegionID) { self.region = region }
 }
@@ -79,11 +79,11 @@ public struct ScalingSettings: Equatable, Sendable {
 /// The capacity state of a table or global index, apart from its requested units.
 public struct CapacityState: Equatable, Sendable {
     /// The history of throughput changes; a table's is persisted with its options.
-    public var dates = ThroughputDates()
+    public var dates = ThroughputChangeHistory()
     /// The times of a table's recent switches to on-demand mode.
     public var switches: [WallTime] = []
     /// The read overrides, in region order.
-    public var overrides: [ReadOverride] = []
+    public var overrides: [ReadCapacityOverride] = []
     /// The capacity in effect until an update completes; this and later fields are region-local.
     public var former: EffectiveCapacity?
     public var insights: ContributorInsightsState?

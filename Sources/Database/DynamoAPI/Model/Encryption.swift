@@ -18,13 +18,13 @@ public struct Encryption: Equatable, Sendable {
 
     /// Returns the key ARN that a region reports, which is another region's if it has none of its
     /// own.
-    public func arn(in region: String) -> String {
-        guard let key, key != KeyARN.managedAlias else { return KeyARN.managed(in: region) }
-        return self.customerKey(in: region) ?? KeyARN.arn(self.keys.first ?? key, in: region)
+    public func keyARN(in region: String) -> String {
+        guard let key, key != KMSKeyARN.managedAlias else { return KMSKeyARN.awsManagedKeyARN(in: region) }
+        return self.customerKey(in: region) ?? KMSKeyARN.makeARN(self.keys.first ?? key, in: region)
     }
 
     /// Returns the customer managed key located in a region, if any.
     public func customerKey(in region: String) -> String? {
-        self.keys.first { KeyARN.region(of: $0) == region }
+        self.keys.first { KMSKeyARN.region(of: $0) == region }
     }
 }

@@ -15,30 +15,30 @@ public struct EventPattern: Equatable, Sendable {
         self.members = members
     }
 
-    public func matches(_ event: AttributeMap) -> Bool { Self.matches(self.members, event) }
+    public func matches(_ event: AttributeMap) -> Bool { Self.matchesObject(pattern: self.members, event: event) }
 
     private static let orKey = Array("$or".utf8)
 
-    private static func matches(_ pattern: AttributeMap, _ event: AttributeMap) -> Bool {
+    private static func matchesObject(pattern: AttributeMap, event: AttributeMap) -> Bool {
         pattern.entries.allSatisfy { name, wanted in
             if name == self.orKey, case .list(let choices) = wanted {
                 return choices.contains { choice in
                     guard case .map(let choice) = choice else { return false }
-                    return self.matches(choice, event)
+                    return self.matchesObject(pattern: choice, event: event)
                 }
             }
-            return self.matches(wanted, event[name])
+            return self.matchesValue(pattern: wanted, value: event[name])
         }
     }
 
-    private static func matches(_ wanted: AttributeValue, _ value: AttributeValue?) -> Bool {
+    private static func matchesValue(pattern wanted: AttributeValue, value: AttributeValue?) -> Bool {
         switch (wanted, value) {
-        case (.map(let pattern), .map(let members)): self.matches(pattern, members)
+        case (.map(let pattern), .map(let members)): self.matchesObject(pattern: pattern, event: members)
         case (.map(let pattern), .list(let elements)):
-            elements.contains { self.matches(.map(pattern), $0) }
+            elements.contains { self.matchesValue(pattern: .map(pattern), value: $0) }
         case (.map(let pattern), nil):
             // A missing object matches only rules that test for absence.
-            !pattern.isEmpty && self.matches(pattern, AttributeMap())
+            !pattern.isEmpty && self.matchesObject(pattern: pattern, event: AttributeMap())
         case (.list(let rules), .list(let elements)?):
             rules.contains { rule in elements.contains { self.matchesRule(rule, value: $0) } }
         case (.list(let rules), _): rules.contains { self.matchesRule($0, value: value) }
@@ -56,7 +56,7 @@ public struct EventPattern: Equatable, Sendable {
         case ("suffix", .string(let suffix), .string(let text)?):
             return text.reversed().starts(with: suffix.reversed())
         case ("equals-ignore-case", .string(let other), .string(let text)?):
-            return self.folded(text) == self.folded(other)
+            return self.caseFolded(text) == self.caseFolded(other)
         case ("anything-but", .list(let others), let value?):
             return !others.contains { self.matchesRule($0, value: value) }
         case ("anything-but", let other, let value?): return !self.matchesRule(other, value: value)
@@ -75,7 +75,7 @@ public struct EventPattern: Equatable, Sendable {
         }
     }
 
-    private static func folded(_ text: [UInt8]) -> String {
+    private static func caseFolded(_ text: [UInt8]) -> String {
         String(decoding: text, as: UTF8.self).lowercased()
     }
 

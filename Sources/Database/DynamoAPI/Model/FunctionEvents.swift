@@ -3,7 +3,7 @@ public import Primitives
 /// The payload with which a trigger invokes a function.
 public enum FunctionEvent: Equatable, Sendable {
     /// Changes of one shard, in their order.
-    case changes([StreamedChange], ShardName, TriggerWindow?)
+    case changes([StreamedChange], ShardName, TumblingWindow?)
     /// Changes for a Kinesis data stream.
     case exported([StreamedChange], KinesisDestination.Precision)
     /// A batch that another function failed to process.
@@ -11,7 +11,7 @@ public enum FunctionEvent: Equatable, Sendable {
 }
 
 /// A trigger's tumbling window, across whose batches the function carries state.
-public struct TriggerWindow: Equatable, Sendable {
+public struct TumblingWindow: Equatable, Sendable {
     /// The start of the window, in seconds since 1970.
     public var start: UInt64
     public var end: UInt64

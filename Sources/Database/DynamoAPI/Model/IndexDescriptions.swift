@@ -21,7 +21,7 @@ public struct IndexDescription: Equatable, Sendable {
     public var onDemand: OnDemandThroughput?
     public var warm: WarmThroughput?
     public var isWarming = false
-    public var throughputDates = ThroughputDates()
+    public var throughputDates = ThroughputChangeHistory()
 
     public init(_ definition: IndexDefinition) { self.definition = definition }
 }

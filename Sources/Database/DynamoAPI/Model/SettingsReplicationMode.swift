@@ -15,15 +15,15 @@ extension APIEnums {
     ])
 }
 
-extension RequestTree {
+extension ValidatedRequestJSON {
     var settingsReplication: SettingsReplicationMode? {
-        self.choice("GlobalTableSettingsReplicationMode", of: APIEnums.settingsReplication)
+        self.enumValue(named: "GlobalTableSettingsReplicationMode", of: APIEnums.settingsReplication)
     }
 }
 
 extension JSONWriter {
-    mutating func write(_ mode: SettingsReplicationMode) {
+    mutating func writeReplicationMode(_ mode: SettingsReplicationMode) {
         let name = APIEnums.settingsReplication.name(of: mode)
-        self.member("GlobalTableSettingsReplicationMode", name)
+        self.writeMember("GlobalTableSettingsReplicationMode", name)
     }
 }

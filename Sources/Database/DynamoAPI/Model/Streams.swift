@@ -123,10 +123,10 @@ public struct StreamSummary: Equatable, Sendable {
         self.enabledAt = enabledAt
     }
 
-    public var label: String { TimestampFormat.label(self.enabledAt) }
+    public var label: String { TimestampFormat.formatStreamLabel(self.enabledAt) }
 
     public var arn: String {
-        "arn:aws:dynamodb:\(self.region):\(OwnAccount.id):table/\(self.table)"
+        "arn:aws:dynamodb:\(self.region):\(EmulatedAccount.id):table/\(self.table)"
             + "/stream/\(self.label)"
     }
 }

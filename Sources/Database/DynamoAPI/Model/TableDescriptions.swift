@@ -101,7 +101,7 @@ public struct TableDescription: Equatable, Sendable {
     public var locals: [IndexDescription] = []
     public var globals: [IndexDescription] = []
     public var vectors: [IndexDescription] = []
-    public var throughputDates = ThroughputDates()
+    public var throughputDates = ThroughputChangeHistory()
     public var onDemand: OnDemandThroughput?
     public var warm: WarmThroughput?
     /// Whether an increase in warm throughput is in progress.

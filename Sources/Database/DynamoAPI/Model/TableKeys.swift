@@ -11,31 +11,31 @@ public struct TableKeys: Sendable {
     /// Parses a response's `Table` member, or fails if it has no key, as for a table being deleted.
     public init?(_ table: JSONValue?) {
         guard let table else { return nil }
-        func bytes(_ text: JSONValue?) -> [UInt8] { Array((text?.string ?? "").utf8) }
+        func utf8Bytes(_ text: JSONValue?) -> [UInt8] { Array((text?.string ?? "").utf8) }
         var types: [[UInt8]: ScalarKeyType] = [:]
         for definition in table["AttributeDefinitions"]?.array ?? [] {
-            let type = AttributeType(code: bytes(definition["AttributeType"]))
-            types[bytes(definition["AttributeName"])] = type.flatMap { ScalarKeyType($0) }
+            let type = AttributeType(code: utf8Bytes(definition["AttributeType"]))
+            types[utf8Bytes(definition["AttributeName"])] = type.flatMap { ScalarKeyType($0) }
         }
-        func attributes(of owner: JSONValue, _ role: String) -> [KeyAttribute] {
+        func parseKeyAttributes(of owner: JSONValue, _ role: String) -> [KeyAttribute] {
             (owner["KeySchema"]?.array ?? []).filter { $0["KeyType"]?.string == role }
-                .map { bytes($0["AttributeName"]) }
+                .map { utf8Bytes($0["AttributeName"]) }
                 .compactMap { name in types[name].map { KeyAttribute(name: name, type: $0) } }
         }
-        func keys(of owner: JSONValue) -> IndexKeys {
+        func parseKeySchema(of owner: JSONValue) -> IndexKeys {
             IndexKeys(
-                partition: attributes(of: owner, "HASH"),
-                sort: attributes(of: owner, "RANGE")
+                partition: parseKeyAttributes(of: owner, "HASH"),
+                sort: parseKeyAttributes(of: owner, "RANGE")
             )
         }
-        let own = keys(of: table)
+        let own = parseKeySchema(of: table)
         guard let partitionKey = own.partition.first else { return nil }
         self.schema = KeySchema(partitionKey: partitionKey, sortKey: own.sort.first)
         self.indexes = ["GlobalSecondaryIndexes", "LocalSecondaryIndexes"]
             .flatMap { table[$0]?.array ?? [] }
-            .map { (name: $0["IndexName"]?.string ?? "", keys: keys(of: $0)) }
-        let tree = RequestTree(checked: table)
-        guard let vectors = try? VectorIndexRequest.definitions(in: tree, for: self.schema) else {
+            .map { (name: $0["IndexName"]?.string ?? "", keys: parseKeySchema(of: $0)) }
+        let tree = ValidatedRequestJSON(checked: table)
+        guard let vectors = try? VectorIndexRequest.parseDefinitions(in: tree, for: self.schema) else {
             return nil
         }
         self.vectorIndexes = vectors

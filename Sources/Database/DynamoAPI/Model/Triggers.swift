@@ -5,7 +5,7 @@ public import Primitives
 /// Each partition's leader reads its own part of the stream for the trigger.
 public struct Trigger: Equatable, Sendable {
     /// `StartingPosition`.
-    public enum Start: Equatable, Sendable {
+    public enum StartingPosition: Equatable, Sendable {
         case trimHorizon
         /// The end of the stream when the trigger was created.
         case latest
@@ -16,7 +16,7 @@ public struct Trigger: Equatable, Sendable {
     public var number: UInt64
     /// The source stream, identified by the time at which it was enabled.
     public var stream: WallTime
-    public var start: Start
+    public var start: StartingPosition
     public var settings: TriggerSettings
     public var createdAt: WallTime
     public var modifiedAt: WallTime
@@ -27,7 +27,7 @@ public struct Trigger: Equatable, Sendable {
     public init(
         _ number: UInt64,
         stream: WallTime,
-        _ start: Start,
+        _ start: StartingPosition,
         _ settings: TriggerSettings,
         createdAt: WallTime
     ) {
@@ -124,7 +124,7 @@ extension TriggerSettings {
     }
 
     /// The function's alias or version.
-    public var qualifier: String? { self.qualifiedFunction.flatMap(FunctionName.qualifier) }
+    public var qualifier: String? { self.qualifiedFunction.flatMap(FunctionName.parseQualifier) }
 
     /// Returns `FunctionArn`, which is the address itself for a function that has one.
     public func functionARN(in region: String) -> String {
@@ -134,7 +134,7 @@ extension TriggerSettings {
 
 /// Lambda's operations on event source mappings.
 public enum TriggerOperation: Equatable, Sendable {
-    case create(DynamoResourceARN, Trigger.Start, [TriggerChange])
+    case create(DynamoResourceARN, Trigger.StartingPosition, [TriggerChange])
     case get(ResourceID)
     case list(source: String?, function: String?, after: ResourceID?, limit: Int)
     case update(ResourceID, [TriggerChange])
@@ -171,7 +171,7 @@ public struct TriggerDescription: Equatable, Sendable {
 
     /// `EventSourceMappingArn`.
     public var arn: String {
-        "arn:aws:lambda:\(self.stream.region):\(OwnAccount.id):event-source-mapping:\(self.id.text)"
+        "arn:aws:lambda:\(self.stream.region):\(EmulatedAccount.id):event-source-mapping:\(self.id.text)"
     }
 }
 

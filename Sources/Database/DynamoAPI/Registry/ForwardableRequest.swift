@@ -59,6 +59,6 @@ public struct ForwardableRequest: Sendable {
         guard split < packed.endIndex, packed[split] == Self.reportsVersions else {
             return operation
         }
-        return operation.reportingVersions()
+        return operation.withItemVersionReporting()
     }
 }

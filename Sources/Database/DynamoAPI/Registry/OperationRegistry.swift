@@ -4,7 +4,7 @@ import HTTP
 /// Every operation of the service's model (botocore 1.44.5).
 public enum OperationRegistry {
     /// Operations that belong together.
-    public struct Area: Sendable {
+    public struct OperationGroup: Sendable {
         public let name: String
         public let operations: [ServiceOperation]
 
@@ -15,18 +15,18 @@ public enum OperationRegistry {
     }
 
     /// The operations, grouped as in the documentation.
-    public static let areas: [Area] = [
-        Area(
+    public static let areas: [OperationGroup] = [
+        OperationGroup(
             "items",
             [
                 .getItem, .putItem, .updateItem, .deleteItem, .batchGetItem, .batchWriteItem,
                 .query, .scan,
             ]
         ),
-        Area("transactions", [.transactGetItems, .transactWriteItems]),
-        Area("PartiQL", [.executeStatement, .batchExecuteStatement, .executeTransaction]),
-        Area("vectors", [.searchVectors]),
-        Area(
+        OperationGroup("transactions", [.transactGetItems, .transactWriteItems]),
+        OperationGroup("PartiQL", [.executeStatement, .batchExecuteStatement, .executeTransaction]),
+        OperationGroup("vectors", [.searchVectors]),
+        OperationGroup(
             "tables",
             [
                 .createTable, .updateTable, .deleteTable, .describeTable, .listTables,
@@ -35,30 +35,30 @@ public enum OperationRegistry {
                 .getResourcePolicy, .deleteResourcePolicy,
             ]
         ),
-        Area("global tables", [.describeTableReplicaAutoScaling, .updateTableReplicaAutoScaling]),
-        Area(
+        OperationGroup("global tables", [.describeTableReplicaAutoScaling, .updateTableReplicaAutoScaling]),
+        OperationGroup(
             "global tables of 2017",
             [
                 .createGlobalTable, .updateGlobalTable, .describeGlobalTable, .listGlobalTables,
                 .describeGlobalTableSettings, .updateGlobalTableSettings,
             ]
         ),
-        Area("backups", Self.backups),
-        Area("exports and imports", Self.transfers),
-        Area("bulk operations", Self.bulk),
-        Area(
+        OperationGroup("backups", Self.backups),
+        OperationGroup("exports and imports", Self.transfers),
+        OperationGroup("bulk operations", Self.bulk),
+        OperationGroup(
             "Kinesis",
             [
                 .enableKinesisStreamingDestination, .disableKinesisStreamingDestination,
                 .describeKinesisStreamingDestination, .updateKinesisStreamingDestination,
             ]
         ),
-        Area(
+        OperationGroup(
             "insights",
             [.updateContributorInsights, .describeContributorInsights, .listContributorInsights]
         ),
-        Area("streams", [.listStreams, .describeStream, .getShardIterator, .getRecords]),
-        Area(
+        OperationGroup("streams", [.listStreams, .describeStream, .getShardIterator, .getRecords]),
+        OperationGroup(
             "triggers",
             [
                 .createEventSourceMapping, .getEventSourceMapping, .listEventSourceMappings,
@@ -96,10 +96,10 @@ public enum OperationRegistry {
     }
 
     /// Returns the operation that `X-Amz-Target` names, or nil if it is unknown.
-    public static func operation(target: ArraySlice<UInt8>) -> ServiceOperation? {
+    public static func findOperation(target: ArraySlice<UInt8>) -> ServiceOperation? {
         for index in self.targets.indices where self.targets[index].text.count == target.count {
             let isEqual = target.withUnsafeBytes { target in
-                self.targets[index].text.withUnsafeBytes { ByteOrder.areEqual($0, target) }
+                self.targets[index].text.withUnsafeBytes { ByteComparison.areEqual($0, target) }
             }
             if isEqual { return self.targets[index].operation }
         }
@@ -122,16 +122,16 @@ public enum OperationDecoder {
         at endpoint: ServiceEndpoint? = nil,
         isControl: Bool = false
     ) throws(ServiceError) -> Operation {
-        let operation = try self.operation(target: bytes[target], isControl: isControl)
+        let operation = try self.resolveOperation(target: bytes[target], isControl: isControl)
         return try self.decode(operation, body: body, in: bytes, at: endpoint)
     }
 
     /// Returns the operation that `X-Amz-Target` names, if the caller may use it.
-    public static func operation(
+    public static func resolveOperation(
         target: ArraySlice<UInt8>,
         isControl: Bool
     ) throws(ServiceError) -> ServiceOperation {
-        guard let operation = OperationRegistry.operation(target: target),
+        guard let operation = OperationRegistry.findOperation(target: target),
             isControl || !operation.isSupervisorOnly
         else {
             throw .unknownOperation(target)
@@ -160,7 +160,7 @@ public enum OperationDecoder {
     ) throws(ServiceError) -> Operation {
         try bytes.withUnsafeBufferPointer { (buffer) throws(ServiceError) -> Operation in
             var reader = RequestReader(UnsafeBufferPointer(rebasing: buffer[body]), at: endpoint)
-            let decoded = try operation.read(&reader)
+            let decoded = try operation.decodeRequest(&reader)
             arns = reader.arns
             return decoded
         }

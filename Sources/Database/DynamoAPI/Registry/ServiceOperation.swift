@@ -52,7 +52,7 @@ public final class ServiceOperation: Sendable {
     private let reading: RequestDecoder
 
     typealias RequestDecoder = @Sendable (inout RequestReader) throws(ServiceError) -> Operation
-    typealias TreeDecoder = @Sendable (RequestTree) throws(ServiceError) -> Operation
+    typealias RequestTreeDecoder = @Sendable (ValidatedRequestJSON) throws(ServiceError) -> Operation
 
     /// Defines an operation whose requests are decoded in a streaming pass, without a tree.
     init(
@@ -79,7 +79,7 @@ public final class ServiceOperation: Sendable {
 
     /// An operation whose requests are checked against a shape before they are read.
     ///
-    /// `members` are written as in ``SharedShapes``; the service's messages name a whole request by
+    /// `members` are written as in ``APIShapeDefinitions``; the service's messages name a whole request by
     /// its `shape`.
     convenience init(
         _ name: String,
@@ -91,20 +91,20 @@ public final class ServiceOperation: Sendable {
         isPartial: Bool = false,
         isSupervisorOnly: Bool = false,
         of api: API = .dynamoDB,
-        reading: @escaping TreeDecoder
+        reading: @escaping RequestTreeDecoder
     ) {
-        let shape = SharedShapes.structure(shape ?? name + "Input", members)
+        let shape = APIShapeDefinitions.parseStructure(named: shape ?? name + "Input", members: members)
         let namesTable = api == .dynamoDB && !isTableOptional && shape.hasMember("TableName")
         self.init(name, note, accessKind, isPartial: isPartial, isSupervisorOnly: isSupervisorOnly, of: api) {
             (reader) throws(ServiceError) in
-            try reading(try RequestTree(&reader, shape, namesTable: namesTable))
+            try reading(try ValidatedRequestJSON(&reader, shape, namesTable: namesTable))
         }
     }
 
     /// `X-Amz-Target`.
     public var target: String { self.api.rawValue + self.name }
 
-    func read(_ reader: inout RequestReader) throws(ServiceError) -> Operation {
+    func decodeRequest(_ reader: inout RequestReader) throws(ServiceError) -> Operation {
         try self.reading(&reader)
     }
 }

@@ -10,13 +10,13 @@ import Primitives
 struct AttributeReader {
     /// The first rule that a value breaks: a ValidationException.
     private(set) var problem: AttributeViolation?
-    private var writer: ValueWriter
-    private let style: ValidationStyle
+    private var writer: PackedValueWriter
+    private let style: ValidationErrorFormat
     /// Whether further input is validated without being written.
     private var isDiscarding = false
 
-    init(reserving capacity: Int = 0, _ style: ValidationStyle) {
-        self.writer = ValueWriter(reserving: capacity)
+    init(reserving capacity: Int = 0, _ style: ValidationErrorFormat) {
+        self.writer = PackedValueWriter(reserving: capacity)
         self.style = style
     }
 
@@ -31,16 +31,16 @@ struct AttributeReader {
         of: "com.amazonaws.dynamodb.v20120810.AttributeValue"
     )
 
-    private mutating func recordProblem(_ problem: String, _ layer: AttributeViolation.Layer = .content) {
+    private mutating func recordViolation(_ problem: String, _ layer: AttributeViolation.ValidationStage = .content) {
         if self.problem == nil { self.problem = AttributeViolation(text: problem, layer: layer) }
         self.isDiscarding = true
     }
 
     /// Reads a map of attributes; nil once there is a problem.
-    mutating func item(_ reader: inout RequestReader) throws(ServiceError) -> Item? {
+    mutating func readItem(_ reader: inout RequestReader) throws(ServiceError) -> Item? {
         if !self.isDiscarding { self.writer.beginItem() }
         try reader.beginObject(Self.mapOfValues)
-        try self.entries(&reader)
+        try self.readMapEntries(&reader)
         guard !self.isDiscarding else { return nil }
         do throws(ValueError) {
             return try self.writer.endItem()
@@ -50,11 +50,11 @@ struct AttributeReader {
     }
 
     /// Reads a structure member or list element as a tree, or returns nil after a problem.
-    mutating func value(
+    mutating func readValue(
         _ reader: inout RequestReader,
         isMember: Bool = false
     ) throws(ServiceError) -> AttributeValue? {
-        try self.attribute(&reader, isMember: isMember)
+        try self.readTypedValue(&reader, isMember: isMember)
         return self.isDiscarding ? nil : self.writer.finishValue().unpacked()
     }
 
@@ -65,68 +65,68 @@ struct AttributeReader {
         self.writer.reset()
     }
 
-    private mutating func entries(_ reader: inout RequestReader) throws(ServiceError) {
+    private mutating func readMapEntries(_ reader: inout RequestReader) throws(ServiceError) {
         while let name = try reader.nextName() {
             if name.range.isEmpty {
-                self.recordProblem(
+                self.recordViolation(
                     self.style == .plain
                         ? "Empty attribute name"
                         : Self.invalid + "Attribute names must not be empty"
                 )
             } else if name.range.count > ItemLimits.attributeNameBytesMax {
-                self.recordProblem(Self.nameTooLarge)
+                self.recordViolation(Self.nameTooLarge)
             }
-            if !self.isDiscarding { reader.json.withBytes(of: name) { self.writer.name($0) } }
-            try self.attribute(&reader)
+            if !self.isDiscarding { reader.json.withBytes(of: name) { self.writer.writeName($0) } }
+            try self.readTypedValue(&reader)
         }
     }
 
     /// Reads `{"S": "text"}` and its like.
-    private mutating func attribute(
+    private mutating func readTypedValue(
         _ reader: inout RequestReader,
         isMember: Bool = false
     ) throws(ServiceError) {
         var seen: UInt16 = 0
-        if let letter = try reader.beginTagged() {
-            if let type = Self.type(letter) {
+        if let letter = try reader.beginTypedValue() {
+            if let type = Self.attributeType(forLetter: letter) {
                 seen = 1 << UInt16(type.rawValue)
-                try self.payload(type, &reader)
+                try self.readPayload(of: type, from: &reader)
             } else {
-                try reader.skip()
+                try reader.skipValue()
             }
-            if seen != 0, reader.json.endTagged() { return }
+            if seen != 0, reader.json.endTypeTaggedValue() { return }
         } else {
-            guard try reader.isPresent() else { return self.recordProblem(Self.emptyValue, .shape) }
+            guard try reader.hasNonNullValue() else { return self.recordViolation(Self.emptyValue, .shape) }
             try reader.beginObject(
                 isMember ? .fieldStructure("AttributeValue") : .valueStructure("AttributeValue")
             )
         }
-        try self.members(&reader, &seen)
+        try self.readTypeMembers(&reader, seen: &seen)
     }
 
     /// Reads the remaining members of an attribute value.
-    private mutating func members(
+    private mutating func readTypeMembers(
         _ reader: inout RequestReader,
-        _ seen: inout UInt16
+        seen: inout UInt16
     ) throws(ServiceError) {
         while let code = try reader.nextName() {
-            guard let type = self.type(code, reader) else {
-                try reader.skip()
+            guard let type = self.attributeType(forCode: code, in: reader) else {
+                try reader.skipValue()
                 continue
             }
             let bit: UInt16 = 1 << UInt16(type.rawValue)
             guard seen & bit == 0 else { throw reader.duplicateMemberError() }
-            guard try reader.isPresent() else { continue }
+            guard try reader.hasNonNullValue() else { continue }
             // Errors in a second value take precedence over the error for having two types.
             if seen != 0 { self.isDiscarding = true }
             seen |= bit
-            try self.payload(type, &reader)
+            try self.readPayload(of: type, from: &reader)
         }
-        if seen == 0 { return self.recordProblem(Self.emptyValue, .shape) }
-        if seen.nonzeroBitCount > 1 { self.recordProblem(Self.severalTypes, .shape) }
+        if seen == 0 { return self.recordViolation(Self.emptyValue, .shape) }
+        if seen.nonzeroBitCount > 1 { self.recordViolation(Self.severalTypes, .shape) }
     }
 
-    private static func type(_ letter: UInt8) -> AttributeType? {
+    private static func attributeType(forLetter letter: UInt8) -> AttributeType? {
         switch letter {
         case UInt8(ascii: "S"): .string
         case UInt8(ascii: "N"): .number
@@ -137,10 +137,10 @@ struct AttributeReader {
         }
     }
 
-    private func type(_ code: JSONText, _ reader: RequestReader) -> AttributeType? {
+    private func attributeType(forCode code: JSONStringSpan, in reader: RequestReader) -> AttributeType? {
         reader.json.withBytes(of: code) { bytes in
             switch bytes.count {
-            case 1: Self.type(bytes[0])
+            case 1: Self.attributeType(forLetter: bytes[0])
             case 2 where bytes[1] == UInt8(ascii: "S"):
                 switch bytes[0] {
                 case UInt8(ascii: "S"): .stringSet
@@ -154,32 +154,32 @@ struct AttributeReader {
         }
     }
 
-    private mutating func payload(
-        _ type: AttributeType,
-        _ reader: inout RequestReader
+    private mutating func readPayload(
+        of type: AttributeType,
+        from reader: inout RequestReader
     ) throws(ServiceError) {
         switch type {
         case .string:
-            let text = try reader.text()
+            let text = try reader.readRawString()
             if !self.isDiscarding {
-                reader.json.withBytes(of: text) { self.writer.string($0) }
+                reader.json.withBytes(of: text) { self.writer.writeString($0) }
             }
         case .number:
-            let text = try reader.text()
-            if let number = self.number(text, reader), !self.isDiscarding {
-                self.writer.number(number)
+            let text = try reader.readRawString()
+            if let number = self.parseNumber(text, reader), !self.isDiscarding {
+                self.writer.writeNumber(number)
             }
         case .binary:
-            let bytes = try self.blob(&reader)
-            if !self.isDiscarding { self.writer.binary(bytes) }
+            let bytes = try self.readBinary(&reader)
+            if !self.isDiscarding { self.writer.writeBinary(bytes) }
         case .bool:
-            let value = try reader.bool()
-            if !self.isDiscarding { self.writer.bool(value) }
+            let value = try reader.readBool()
+            if !self.isDiscarding { self.writer.writeBool(value) }
         case .null:
-            if try reader.bool() {
-                if !self.isDiscarding { self.writer.null() }
+            if try reader.readBool() {
+                if !self.isDiscarding { self.writer.writeNull() }
             } else {
-                self.recordProblem(Self.invalid + "Null attribute value types must have the value of true")
+                self.recordViolation(Self.invalid + "Null attribute value types must have the value of true")
             }
         case .list: try self.readList(&reader)
         case .map: try self.readMap(&reader)
@@ -187,21 +187,21 @@ struct AttributeReader {
         }
     }
 
-    private mutating func number(_ text: JSONText, _ reader: RequestReader) -> DecimalNumber? {
+    private mutating func parseNumber(_ text: JSONStringSpan, _ reader: RequestReader) -> DecimalNumber? {
         do throws(NumberError) {
             return try reader.json.withBytes(of: text) { (bytes) throws(NumberError) in
                 try DecimalNumber(text: bytes)
             }
         } catch {
             var message = error.message
-            if error == .malformed { message += ": " + reader.json.string(of: text) }
-            self.recordProblem(message, .number)
+            if error == .malformed { message += ": " + reader.json.decodeString(text) }
+            self.recordViolation(message, .number)
             return nil
         }
     }
 
-    private func blob(_ reader: inout RequestReader) throws(ServiceError) -> [UInt8] {
-        let text = try reader.text(.blob)
+    private func readBinary(_ reader: inout RequestReader) throws(ServiceError) -> [UInt8] {
+        let text = try reader.readRawString(.blob)
         do throws(Base64Error) {
             return try reader.json.withBytes(of: text) { (bytes) throws(Base64Error) in
                 try Base64.decode(bytes)
@@ -216,14 +216,14 @@ struct AttributeReader {
     private mutating func readList(_ reader: inout RequestReader) throws(ServiceError) {
         try reader.beginArray(.list)
         self.openContainer { writer throws(ValueError) in try writer.beginList() }
-        while try reader.nextElement() { try self.attribute(&reader) }
+        while try reader.nextElement() { try self.readTypedValue(&reader) }
         if !self.isDiscarding { self.writer.endList() }
     }
 
     private mutating func readMap(_ reader: inout RequestReader) throws(ServiceError) {
         try reader.beginObject(Self.mapOfValues)
         self.openContainer { writer throws(ValueError) in try writer.beginMap() }
-        try self.entries(&reader)
+        try self.readMapEntries(&reader)
         guard !self.isDiscarding else { return }
         do throws(ValueError) {
             try self.writer.endMap()
@@ -232,12 +232,12 @@ struct AttributeReader {
         }
     }
 
-    private mutating func openContainer(_ body: (inout ValueWriter) throws(ValueError) -> Void) {
+    private mutating func openContainer(_ body: (inout PackedValueWriter) throws(ValueError) -> Void) {
         guard !self.isDiscarding else { return }
         do throws(ValueError) {
             try body(&self.writer)
         } catch {
-            self.recordProblem(
+            self.recordViolation(
                 "Nesting Levels have exceeded supported limits: Attributes in the item have nested "
                     + "levels beyond supported limit",
                 .nesting
@@ -253,17 +253,17 @@ struct AttributeReader {
         try reader.beginArray(.list)
         if !self.isDiscarding { self.writer.beginSet(type) }
         while try reader.nextElement() {
-            if try reader.isPresent() {
+            if try reader.hasNonNullValue() {
                 try self.readSetMember(type, &reader)
             } else {
-                self.recordProblem(Self.invalid + "A set may not have a null member")
+                self.recordViolation(Self.invalid + "A set may not have a null member")
             }
         }
         guard !self.isDiscarding else { return }
         do throws(ValueError) {
             try self.writer.endSet()
         } catch {
-            self.recordProblem(self.invalidSetMessage(error, type, start, reader))
+            self.recordViolation(self.invalidSetMessage(error, type: type, start: start, reader: reader))
         }
     }
 
@@ -273,17 +273,17 @@ struct AttributeReader {
     ) throws(ServiceError) {
         switch type {
         case .numberSet:
-            let text = try reader.text()
-            if let number = self.number(text, reader), !self.isDiscarding {
-                self.writer.member(number)
+            let text = try reader.readRawString()
+            if let number = self.parseNumber(text, reader), !self.isDiscarding {
+                self.writer.writeSetMember(number)
             }
         case .binarySet:
-            let bytes = try self.blob(&reader)
-            if !self.isDiscarding { self.writer.member(bytes) }
+            let bytes = try self.readBinary(&reader)
+            if !self.isDiscarding { self.writer.writeSetMember(bytes) }
         case .stringSet, .string, .number, .binary, .bool, .null, .list, .map:
-            let text = try reader.text()
+            let text = try reader.readRawString()
             if !self.isDiscarding {
-                reader.json.withBytes(of: text) { self.writer.member($0) }
+                reader.json.withBytes(of: text) { self.writer.writeSetMember($0) }
             }
         }
     }
@@ -293,9 +293,9 @@ struct AttributeReader {
     /// It rereads the members from offset `start`, because the message shows them as sent.
     private func invalidSetMessage(
         _ error: ValueError,
-        _ type: AttributeType,
-        _ start: Int,
-        _ reader: RequestReader
+        type: AttributeType,
+        start: Int,
+        reader: RequestReader
     ) -> String {
         guard case .duplicateMember = error else {
             return switch type {
@@ -308,24 +308,24 @@ struct AttributeReader {
         guard type != .numberSet else {
             return Self.invalid + "Input collection contains duplicates."
         }
-        let members = reader.json.strings(at: start)
+        let members = reader.json.readStringArray(at: start)
         guard type == .binarySet else {
             let list = members.map { "\"\($0)\"" }.joined(separator: ", ")
             return Self.invalid + "Input collection [\(list)] contains duplicates."
         }
-        let list = Self.throughFirstDuplicate(members).map { "\"\($0)\"" }.joined(separator: ",")
+        let list = Self.membersUpToFirstDuplicate(members).map { "\"\($0)\"" }.joined(separator: ",")
         return Self.invalid + "Input collection [\(list)]of type BS contains duplicates."
     }
 
     /// Lists binaries as DynamoDB does: those before the first duplicate in byte order, then the
     /// duplicate.
-    private static func throughFirstDuplicate(_ members: [String]) -> [String] {
+    private static func membersUpToFirstDuplicate(_ members: [String]) -> [String] {
         var seen: [[UInt8]: String] = [:]
         for text in members {
             let encoded = Array(text.utf8)
             let bytes = (try? encoded.withUnsafeBytes { try Base64.decode($0) }) ?? []
             guard seen.updateValue(text, forKey: bytes) == nil else {
-                return seen.sorted { ByteOrder.isLess($0.key, $1.key) }.map(\.value) + [text]
+                return seen.sorted { ByteComparison.isLess($0.key, $1.key) }.map(\.value) + [text]
             }
         }
         return members

@@ -17,15 +17,15 @@ struct ConstraintValidator {
     static let valueAtLeast = "Member must have value greater than or equal to "
     static let valueAtMost = "Member must have value less than or equal to "
 
-    /// Records that `value` at `path` violates a rule; nil is shown as `null`.
+    /// Records that `value` at `memberPath` violates a rule; nil is shown as `null`.
     mutating func addViolation(_ value: String?, at path: String, _ rule: String) {
         let shown = value.map { "'\($0)'" } ?? "null"
-        self.append("Value \(shown) at '\(path)' failed to satisfy constraint: \(rule)")
+        self.appendViolation("Value \(shown) at '\(path)' failed to satisfy constraint: \(rule)")
     }
 
     /// Records a violation in the format of DynamoDB's newer front end, which omits the value.
     mutating func addViolation(member: String, _ rule: String) {
-        self.append("Value at '\(member)' failed to satisfy constraint: \(rule)")
+        self.appendViolation("Value at '\(member)' failed to satisfy constraint: \(rule)")
     }
 
     /// Checks a length, reporting the member's name without its value.
@@ -44,12 +44,12 @@ struct ConstraintValidator {
 
     private var isFull: Bool { self.violations.count >= Self.violationsMax }
 
-    private mutating func append(_ text: String) {
+    private mutating func appendViolation(_ text: String) {
         if !self.isFull { self.violations.append(text) }
     }
 
     /// Rejects an empty table name, which DynamoDB checks first.
-    static func checkTableLength(_ name: String?) throws(ServiceError) {
+    static func checkTableNameNotEmpty(_ name: String?) throws(ServiceError) {
         guard name?.isEmpty == true else { return }
         var constraints = ConstraintValidator()
         constraints.checkLength(0, in: 1...Int.max, member: "TableName")
@@ -57,14 +57,14 @@ struct ConstraintValidator {
     }
 
     /// Parses an enumeration value, recording `message` if it is invalid.
-    mutating func choice<Choice: Sendable>(
+    mutating func parseEnum<Choice: Sendable>(
         _ value: String?,
         of table: EnumNameTable<Choice>,
         message: String
     ) -> Choice? {
         guard let value else { return nil }
         if let choice = table[value] { return choice }
-        self.append(message)
+        self.appendViolation(message)
         return nil
     }
 
@@ -76,7 +76,7 @@ struct ConstraintValidator {
     /// Checks a table or index name.
     mutating func checkName(_ name: String?, at path: @autoclosure () -> String) {
         guard let name else { return }
-        let isName = RequestedTable.hasValidCharacters(name)
+        let isName = TableNameParser.hasValidCharacters(name)
         // Valid names are ASCII, so the byte count avoids counting characters.
         if isName, 3...255 ~= name.utf8.count { return }
         let path = path()
@@ -120,7 +120,7 @@ struct ConstraintValidator {
     }
 
     /// Translates an enumeration's value; nil when it is absent or not in the table.
-    mutating func choice<Choice: Sendable>(
+    mutating func parseEnum<Choice: Sendable>(
         _ value: String?,
         of table: EnumNameTable<Choice>,
         at path: @autoclosure () -> String
@@ -150,7 +150,7 @@ struct ConstraintValidator {
     }
 
     /// A member's name as paths have it: its first letter in lower case.
-    static func path(_ name: String) -> String {
+    static func memberPath(_ name: String) -> String {
         name.prefix(1).lowercased() + name.dropFirst()
     }
 }

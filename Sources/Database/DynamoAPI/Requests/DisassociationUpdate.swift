@@ -6,17 +6,17 @@ public enum DisassociationUpdate: Equatable, Sendable {
     case start(region: String)
 
     /// Returns nil for any other request, and rejects one that also changes something else.
-    init?(_ tree: RequestTree) throws(ServiceError) {
-        let changes = Self.changingMembers.filter(tree.has)
-        let updates = tree.structures("ReplicaUpdates") ?? []
-        if let action = updates.lazy.compactMap({ $0.structure("Disassociate") }).first {
+    init?(_ tree: ValidatedRequestJSON) throws(ServiceError) {
+        let changes = Self.changingMembers.filter(tree.hasMember)
+        let updates = tree.structures(named: "ReplicaUpdates") ?? []
+        if let action = updates.lazy.compactMap({ $0.structure(named: "Disassociate") }).first {
             guard changes.count == 1, updates.count == 1,
-                !["Create", "Update", "Delete"].contains(where: updates[0].has)
-            else { throw .invalid("Disassociate must be the only operation in the request") }
-            self = .start(region: action.string("RegionName") ?? "")
-        } else if let isEnabled = tree.bool("DisassociationProtectionEnabled") {
+                !["Create", "Update", "Delete"].contains(where: updates[0].hasMember)
+            else { throw .invalidParameter("Disassociate must be the only operation in the request") }
+            self = .start(region: action.string(named: "RegionName") ?? "")
+        } else if let isEnabled = tree.bool(named: "DisassociationProtectionEnabled") {
             guard changes.count == 1 else {
-                throw .invalid(
+                throw .invalidParameter(
                     "DisassociationProtection modification must be the only operation in the "
                         + "request"
                 )

@@ -28,14 +28,14 @@ public struct DynamoResourceARN: Equatable, Sendable {
 
 extension DynamoResourceARN {
     /// Reads `ResourceArn`: `arn:aws:dynamodb:REGION:ACCOUNT:table/NAME`.
-    init(_ tree: RequestTree) throws(ServiceError) {
-        try self.init(arn: tree.string("ResourceArn") ?? "")
+    init(_ tree: ValidatedRequestJSON) throws(ServiceError) {
+        try self.init(arn: tree.string(named: "ResourceArn") ?? "")
     }
 
     /// Reads `ResourceArn` for a policy operation, which has its own message for other services'
     /// ARNs.
-    init(policyOf tree: RequestTree) throws(ServiceError) {
-        try self.init(arn: tree.string("ResourceArn") ?? "", rejection: "Invalid resource Arn")
+    init(policyOf tree: ValidatedRequestJSON) throws(ServiceError) {
+        try self.init(arn: tree.string(named: "ResourceArn") ?? "", rejection: "Invalid resource Arn")
     }
 
     init(
@@ -43,17 +43,17 @@ extension DynamoResourceARN {
         rejection: String = "Provided Arn is not a DynamoDB resource arn"
     ) throws(ServiceError) {
         guard arn.utf8.starts(with: "arn:".utf8) else {
-            throw .invalid("ARNs must start with 'arn:': \(arn)")
+            throw .invalidParameter("ARNs must start with 'arn:': \(arn)")
         }
         let parts = arn.split(separator: ":", maxSplits: 5, omittingEmptySubsequences: false)
         let path =
             parts.count == 6
             ? parts[5].split(separator: "/", omittingEmptySubsequences: false) : []
         guard parts.count == 6, parts[2] == "dynamodb", path.count >= 2, path[0] == "table",
-            RequestedTable.hasValidCharacters(String(path[1])), path.count < 3 || path[2] != "backup"
-        else { throw .invalid("\(rejection): \(arn)") }
+            TableNameParser.hasValidCharacters(String(path[1])), path.count < 3 || path[2] != "backup"
+        else { throw .invalidParameter("\(rejection): \(arn)") }
         guard path.count == 2 || path[2] == "stream" else {
-            throw .invalid(
+            throw .invalidParameter(
                 "Invalid resource arn provided, only table or stream is accepted. Provided "
                     + "resource arn: \(arn)"
             )

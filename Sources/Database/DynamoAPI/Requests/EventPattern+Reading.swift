@@ -5,7 +5,7 @@ extension EventPattern {
     /// Parses and validates a pattern.
     init(parsing text: String) throws(ServiceError) {
         guard let value = try? JSONValue(parsing: Array(text.utf8)), value.members != nil,
-            case .map(let members)? = value.attribute(depth: 0)
+            case .map(let members)? = value.toAttributeValue(depth: 0)
         else { throw .invalidTrigger("Invalid filter pattern definition: \(text)") }
         self.init(text, members)
         if let problem = self.validationError {
@@ -19,7 +19,7 @@ extension JSONValue {
 
     /// Converts the JSON to an attribute value, or returns nil if it is too deep or has an invalid
     /// number.
-    fileprivate func attribute(depth: Int) -> AttributeValue? {
+    fileprivate func toAttributeValue(depth: Int) -> AttributeValue? {
         guard depth < Self.depthMax else { return nil }
         switch self {
         case .null: return .null
@@ -27,12 +27,12 @@ extension JSONValue {
         case .number(let text): return (try? DecimalNumber(text: text)).map { .number($0) }
         case .string(let text): return .string(Array(text.utf8))
         case .array(let elements):
-            let values = elements.compactMap { $0.attribute(depth: depth + 1) }
+            let values = elements.compactMap { $0.toAttributeValue(depth: depth + 1) }
             return values.count == elements.count ? .list(values) : nil
         case .object(let members):
             var map = AttributeMap()
             for member in members {
-                guard let value = member.value.attribute(depth: depth + 1) else { return nil }
+                guard let value = member.value.toAttributeValue(depth: depth + 1) else { return nil }
                 map[Array(member.name.utf8)] = value
             }
             return .map(map)

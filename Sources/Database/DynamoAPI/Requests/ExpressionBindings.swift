@@ -44,7 +44,7 @@ public struct ExpressionBindings: Equatable, Sendable {
     public var isEmpty: Bool { self.names == nil && self.values == nil }
 }
 
-extension Substitutions {
+extension ExpressionPlaceholders {
     public init(_ bindings: ExpressionBindings) throws(ExpressionError) {
         guard !bindings.isEmpty else {
             self.init()
@@ -60,18 +60,18 @@ extension Substitutions {
 }
 
 /// Reads `ExpressionAttributeNames` and `ExpressionAttributeValues`.
-enum BindingsReader {
+enum ExpressionBindingsReader {
     /// The limit on the total JSON size of all values.
     private static let valuesBytesMax = 2 * 1_024 * 1_024
 
-    static func names(_ reader: inout RequestReader) throws(ServiceError) -> [NameBinding] {
+    static func readNames(_ reader: inout RequestReader) throws(ServiceError) -> [NameBinding] {
         var names: [NameBinding] = []
         try reader.beginObject(.map(of: "java.lang.String"))
         while let placeholder = try reader.nextMember() {
             let placeholder = reader.json.bytes(of: placeholder)
-            let name = try reader.bytes()
+            let name = try reader.readStringBytes()
             guard name.count <= ItemLimits.attributeNameBytesMax else {
-                throw reader.style.error(AttributeReader.nameTooLarge)
+                throw reader.style.makeError(AttributeReader.nameTooLarge)
             }
             names.append(NameBinding(placeholder: placeholder, name: name))
         }
@@ -79,7 +79,7 @@ enum BindingsReader {
         return names
     }
 
-    static func values(
+    static func readValues(
         _ reader: inout RequestReader
     ) throws(ServiceError) -> ([ValueBinding], ServiceError?) {
         var values: [ValueBinding] = []
@@ -89,16 +89,16 @@ enum BindingsReader {
         try reader.beginObject(AttributeReader.mapOfValues)
         while let name = try reader.nextName() {
             let placeholder = reader.json.bytes(of: name)
-            if let value = try attributes.value(&reader) {
+            if let value = try attributes.readValue(&reader) {
                 values.append(ValueBinding(placeholder: placeholder, value: value))
             } else if let violation = attributes.problem {
-                problem = problem ?? violation.error(of: placeholder, reader.style)
+                problem = problem ?? violation.makeError(of: placeholder, reader.style)
                 attributes.clear()
             }
         }
         guard !self.hasDuplicate(values.map(\.placeholder)) else { throw reader.duplicateMemberError() }
         if reader.json.offset - start > self.valuesBytesMax {
-            problem = reader.style.error("ExpressionAttributeValues exceeds max size")
+            problem = reader.style.makeError("ExpressionAttributeValues exceeds max size")
         }
         return (values, problem)
     }

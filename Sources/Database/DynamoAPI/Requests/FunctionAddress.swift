@@ -17,7 +17,7 @@ public struct FunctionAddress: Equatable, Sendable {
 
     public init(_ text: String) throws(ParseError) {
         // A trigger must not be able to reach other endpoints on this machine.
-        guard let address = LocalAddress(text),
+        guard let address = LocalhostURL(text),
             address.path == "/" || address.path.hasPrefix("/2015-03-31/functions/")
         else {
             throw ParseError(

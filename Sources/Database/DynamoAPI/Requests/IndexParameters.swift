@@ -7,13 +7,13 @@ struct KeyAttributeDefinition {
     var type: ScalarKeyType
 
     /// `AttributeDefinitions`; nil when the request has none.
-    static func parseAll(_ tree: RequestTree) -> [KeyAttributeDefinition]? {
+    static func parseAll(_ tree: ValidatedRequestJSON) -> [KeyAttributeDefinition]? {
         let types = EnumNameTable<ScalarKeyType>([
             ("B", .binary), ("N", .number), ("S", .string),
         ])
-        return tree.structures("AttributeDefinitions")?.compactMap { tree in
-            guard let name = tree.string("AttributeName"),
-                let type = tree.choice("AttributeType", of: types)
+        return tree.structures(named: "AttributeDefinitions")?.compactMap { tree in
+            guard let name = tree.string(named: "AttributeName"),
+                let type = tree.enumValue(named: "AttributeType", of: types)
             else { return nil }
             return KeyAttributeDefinition(name: name, type: type)
         }
@@ -29,35 +29,35 @@ struct KeyAttributeDefinition {
 }
 
 /// One entry of a `KeySchema`.
-struct KeyElement {
+struct KeySchemaElement {
     var name: String
     var isPartitionKey: Bool
 
-    static func parseAll(_ tree: RequestTree) -> [KeyElement] {
-        (tree.structures("KeySchema") ?? []).compactMap { tree in
-            guard let name = tree.string("AttributeName"), let type = tree.string("KeyType") else {
+    static func parseAll(_ tree: ValidatedRequestJSON) -> [KeySchemaElement] {
+        (tree.structures(named: "KeySchema") ?? []).compactMap { tree in
+            guard let name = tree.string(named: "AttributeName"), let type = tree.string(named: "KeyType") else {
                 return nil
             }
-            return KeyElement(name: name, isPartitionKey: type == "HASH")
+            return KeySchemaElement(name: name, isPartitionKey: type == "HASH")
         }
     }
 
     /// Rejects key attributes that have no definition.
-    static func checkDefined(_ keys: [KeyElement], in definitions: [KeyAttributeDefinition]) throws(ServiceError) {
+    static func checkDefined(_ keys: [KeySchemaElement], in definitions: [KeyAttributeDefinition]) throws(ServiceError) {
         let isDefined = keys.allSatisfy { key in
             definitions.contains { $0.name.utf8.elementsEqual(key.name.utf8) }
         }
         guard !isDefined else { return }
-        throw .invalid(
+        throw .invalidParameter(
             "Some index key attributes are not defined in AttributeDefinitions. Keys: ["
-                + HashSetOrder.sorted(keys.map(\.name)).joined(separator: ", ")
+                + JavaHashSetOrder.sorted(keys.map(\.name)).joined(separator: ", ")
                 + "], AttributeDefinitions: ["
-                + HashSetOrder.sorted(definitions.map(\.name)).joined(separator: ", ") + "]"
+                + JavaHashSetOrder.sorted(definitions.map(\.name)).joined(separator: ", ") + "]"
         )
     }
 
     /// The attribute with its type.
-    private func attribute(_ definitions: [KeyAttributeDefinition]) -> KeyAttribute {
+    private func typedAttribute(from definitions: [KeyAttributeDefinition]) -> KeyAttribute {
         guard
             let found = definitions.first(where: { $0.name.utf8.elementsEqual(self.name.utf8) })
         else { preconditionFailure("every key attribute is defined") }
@@ -65,8 +65,8 @@ struct KeyElement {
     }
 
     /// Validates a key schema and splits it into up to four partition and four sort attributes.
-    static func indexKeys(
-        _ elements: [KeyElement],
+    static func makeIndexKeys(
+        _ elements: [KeySchemaElement],
         _ definitions: [KeyAttributeDefinition]
     ) throws(ServiceError) -> IndexKeys {
         try self.checkDefined(elements, in: definitions)
@@ -87,20 +87,20 @@ struct KeyElement {
         }
         var keys = IndexKeys(partition: [], sort: [])
         for element in elements {
-            let attribute = element.attribute(definitions)
+            let attribute = element.typedAttribute(from: definitions)
             if !element.isPartitionKey {
                 keys.sort.append(attribute)
             } else if keys.sort.isEmpty {
                 keys.partition.append(attribute)
             } else {
-                throw .invalid(
+                throw .invalidParameter(
                     "All HASH key attributes must precede RANGE key attributes in the KeySchema"
                 )
             }
         }
         for (type, attributes) in [("HASH", keys.partition), ("RANGE", keys.sort)]
         where attributes.count > IndexKeys.attributesMax {
-            throw .invalid(
+            throw .invalidParameter(
                 "The KeySchema exceeds the maximum allowed number of \(type) key attributes"
             )
         }
@@ -108,7 +108,7 @@ struct KeyElement {
     }
 
     /// Rejects a second partition key attribute where only one is allowed.
-    static func checkSecondIsSortKey(_ elements: [KeyElement]) throws(ServiceError) {
+    static func checkSecondIsSortKey(_ elements: [KeySchemaElement]) throws(ServiceError) {
         guard elements.count < 2 || !elements[1].isPartitionKey else {
             throw .validation(
                 "Invalid KeySchema: The second KeySchemaElement is not a RANGE key type"
@@ -120,45 +120,45 @@ struct KeyElement {
 /// A secondary index of a request, not yet checked against the table.
 struct IndexParameters {
     let name: String
-    let keys: [KeyElement]
+    let keys: [KeySchemaElement]
     private let projectionType: String?
     private let nonKeys: [String]?
     let capacity: CapacityParameters
 
-    init(_ tree: RequestTree) {
-        let projection = tree.structure("Projection")
-        self.name = tree.string("IndexName") ?? ""
-        self.keys = KeyElement.parseAll(tree)
-        self.projectionType = projection?.string("ProjectionType")
-        self.nonKeys = projection?.strings("NonKeyAttributes")
+    init(_ tree: ValidatedRequestJSON) {
+        let projection = tree.structure(named: "Projection")
+        self.name = tree.string(named: "IndexName") ?? ""
+        self.keys = KeySchemaElement.parseAll(tree)
+        self.projectionType = projection?.string(named: "ProjectionType")
+        self.nonKeys = projection?.strings(named: "NonKeyAttributes")
         self.capacity = CapacityParameters(tree)
     }
 
     /// Validates the projection, sorting its attribute names as DynamoDB does.
-    func projection() throws(ServiceError) -> IndexProjection {
+    func validatedProjection() throws(ServiceError) -> IndexProjection {
         switch (self.projectionType, self.nonKeys) {
-        case (nil, _): throw .invalid("Unknown ProjectionType: null")
+        case (nil, _): throw .invalidParameter("Unknown ProjectionType: null")
         case ("INCLUDE"?, let names?):
             let sorted = names.map { Array($0.utf8) }
                 .sorted { $0.lexicographicallyPrecedes($1) }
             for (one, next) in zip(sorted, sorted.dropFirst()) where one == next {
-                throw .invalid(
+                throw .invalidParameter(
                     "Duplicate element in NonKeyAttributes: " + String(decoding: one, as: UTF8.self)
                 )
             }
             return .include(sorted)
         case ("INCLUDE"?, nil):
-            throw .invalid("ProjectionType is INCLUDE, but NonKeyAttributes is not specified")
+            throw .invalidParameter("ProjectionType is INCLUDE, but NonKeyAttributes is not specified")
         case (let type?, nil): return type == "ALL" ? .all : .keysOnly
         case (let type?, _?):
-            throw .invalid("ProjectionType is \(type), but NonKeyAttributes is specified")
+            throw .invalidParameter("ProjectionType is \(type), but NonKeyAttributes is specified")
         }
     }
 
     /// Returns the validated index definition.
-    func definition(_ definitions: [KeyAttributeDefinition]) throws(ServiceError) -> IndexDefinition {
-        let keys = try KeyElement.indexKeys(self.keys, definitions)
-        return IndexDefinition(name: self.name, keys: keys, projection: try self.projection())
+    func validatedDefinition(_ definitions: [KeyAttributeDefinition]) throws(ServiceError) -> IndexDefinition {
+        let keys = try KeySchemaElement.makeIndexKeys(self.keys, definitions)
+        return IndexDefinition(name: self.name, keys: keys, projection: try self.validatedProjection())
     }
 }
 
@@ -171,27 +171,27 @@ struct CapacityParameters {
     let hasEmptyWarm: Bool
     private let bounds: [(name: String, units: Int)]
 
-    init(_ tree: RequestTree) {
-        self.throughput = tree.structure("ProvisionedThroughput").map {
+    init(_ tree: ValidatedRequestJSON) {
+        self.throughput = tree.structure(named: "ProvisionedThroughput").map {
             .init(
-                readUnits: $0.integer("ReadCapacityUnits") ?? 0,
-                writeUnits: $0.integer("WriteCapacityUnits") ?? 0
+                readUnits: $0.integer(named: "ReadCapacityUnits") ?? 0,
+                writeUnits: $0.integer(named: "WriteCapacityUnits") ?? 0
             )
         }
-        let onDemand = tree.structure("OnDemandThroughput")
+        let onDemand = tree.structure(named: "OnDemandThroughput")
         self.bounds = ["MaxReadRequestUnits", "MaxWriteRequestUnits"].compactMap { name in
-            onDemand?.integer(name).map { (name, $0) }
+            onDemand?.integer(named: name).map { (name, $0) }
         }
         self.onDemand =
             self.bounds.isEmpty
             ? nil
             : OnDemandThroughput(
-                readUnitsMax: onDemand?.integer("MaxReadRequestUnits"),
-                writeUnitsMax: onDemand?.integer("MaxWriteRequestUnits")
+                readUnitsMax: onDemand?.integer(named: "MaxReadRequestUnits"),
+                writeUnitsMax: onDemand?.integer(named: "MaxWriteRequestUnits")
             )
-        let warm = tree.structure("WarmThroughput")
-        let read = warm?.integer("ReadUnitsPerSecond")
-        let write = warm?.integer("WriteUnitsPerSecond")
+        let warm = tree.structure(named: "WarmThroughput")
+        let read = warm?.integer(named: "ReadUnitsPerSecond")
+        let write = warm?.integer(named: "WriteUnitsPerSecond")
         self.hasEmptyWarm = warm != nil && read == nil && write == nil
         self.warm =
             read == nil && write == nil
@@ -206,7 +206,7 @@ struct CapacityParameters {
     /// Rejects nonpositive on-demand limits, except -1 to remove a limit if `canClear`.
     func checkOnDemandLimits(of owner: String, canClear: Bool) throws(ServiceError) {
         for bound in self.bounds where bound.units < 1 && !(canClear && bound.units == -1) {
-            throw .invalid(
+            throw .invalidParameter(
                 "Requested \(bound.name) for OnDemandThroughput for \(owner) is outside of valid "
                     + "range"
             )
@@ -217,7 +217,7 @@ struct CapacityParameters {
     func checkBillingMode(_ mode: BillingMode, index: String? = nil) throws(ServiceError) {
         guard mode == .provisioned, let bound = self.bounds.first else { return }
         let owner = index.map { " for index: \($0)" } ?? ""
-        throw .invalid(
+        throw .invalidParameter(
             "\(bound.name) for OnDemandThroughput\(owner) cannot be specified when table "
                 + "BillingMode is PROVISIONED."
         )
@@ -243,7 +243,7 @@ struct CapacityParameters {
             ("ReadUnitsPerSecond", "ReadCapacityUnits", warm.readUnits, least.readUnits),
             ("WriteUnitsPerSecond", "WriteCapacityUnits", warm.writeUnits, least.writeUnits),
         ] where units < least && units > 0 {
-            throw .invalid(
+            throw .invalidParameter(
                 "Requested \(name) for WarmThroughput for \(owner) is lower than "
                     + (isOnDemand ? Self.initial : "\(capacity) of ProvisionedThroughput")
             )
@@ -251,7 +251,7 @@ struct CapacityParameters {
     }
 
     /// The provisioned throughput of a new table, or of an index of it.
-    func provisioned(
+    func validatedThroughput(
         _ billingMode: BillingMode,
         index: String? = nil
     ) throws(ServiceError) -> ProvisionedThroughput {
@@ -259,12 +259,12 @@ struct CapacityParameters {
         case (.payPerRequest, nil): return .none
         case (.payPerRequest, _?):
             guard let index else { throw .throughputOnDemand }
-            throw .invalid(
+            throw .invalidParameter(
                 "ProvisionedThroughput should not be specified for index: \(index) when "
                     + "BillingMode is PAY_PER_REQUEST"
             )
         case (.provisioned, nil):
-            throw .invalid(
+            throw .invalidParameter(
                 index.map { "ProvisionedThroughput is not specified for index: " + $0 }
                     ?? "ReadCapacityUnits and WriteCapacityUnits must both be specified when "
                     + "BillingMode is PROVISIONED"
@@ -280,64 +280,64 @@ struct IndexListParameters {
     private let globals: [IndexParameters]
     private let emptyList: String?
 
-    init(_ tree: RequestTree) {
+    init(_ tree: ValidatedRequestJSON) {
         let members = ["LocalSecondaryIndexes", "GlobalSecondaryIndexes"]
-        let lists = members.map { name in tree.structures(name)?.map { IndexParameters($0) } }
+        let lists = members.map { name in tree.structures(named: name)?.map { IndexParameters($0) } }
         self.locals = lists[0] ?? []
         self.globals = lists[1] ?? []
         self.emptyList = zip(members, lists).first { $0.1?.isEmpty == true }?.0
     }
 
-    var keyLists: [[KeyElement]] { (self.locals + self.globals).map(\.keys) }
-    var keys: [KeyElement] { self.keyLists.flatMap { $0 } }
+    var keyLists: [[KeySchemaElement]] { (self.locals + self.globals).map(\.keys) }
+    var keys: [KeySchemaElement] { self.keyLists.flatMap { $0 } }
 
     /// Whether the request has no index at all, nor an empty list of them.
     var isAbsent: Bool { self.keys.isEmpty && self.emptyList == nil }
 
     /// Checks the indexes against each other and the table's key, and adds them.
-    func add(
+    func addIndexes(
         to request: inout CreateTableRequest,
         _ definitions: [KeyAttributeDefinition],
         vectors: [IndexDefinition]
     ) throws(ServiceError) {
         if let member = self.emptyList {
-            throw .invalid("List of \(member) is empty")
+            throw .invalidParameter("List of \(member) is empty")
         }
         guard self.locals.count <= TableLimits.localIndexesMax else {
-            throw .invalid(
+            throw .invalidParameter(
                 "Number of LocalSecondaryIndexes exceeds per-table limit of "
                     + "\(TableLimits.localIndexesMax)"
             )
         }
         guard self.globals.count <= TableLimits.globalIndexesMax else {
-            throw .invalid(
+            throw .invalidParameter(
                 "GlobalSecondaryIndex count exceeds the per-table limit of "
                     + "\(TableLimits.globalIndexesMax)"
             )
         }
         for index in self.locals {
-            request.locals.append(try Self.localIndex(index, request.schema, definitions))
+            request.locals.append(try Self.makeLocalIndex(index, request.schema, definitions))
         }
         for index in self.globals {
-            request.globals.append(try Self.globalIndex(index, request.billingMode, definitions))
+            request.globals.append(try Self.makeGlobalIndex(index, request.billingMode, definitions))
         }
         request.globals += vectors.map { IndexRecord(definition: $0) }
         let all = request.locals + request.globals.map(\.definition)
         var names: Set<String> = []
         for index in all where !names.insert(index.name).inserted {
-            throw .invalid("Duplicate index name: \(index.name)")
+            throw .invalidParameter("Duplicate index name: \(index.name)")
         }
-        if let error = all.vectorConflict(in: request.schema, request.billingMode) { throw error }
+        if let error = all.vectorConflictError(in: request.schema, request.billingMode) { throw error }
         try all.checkProjections()
     }
 
-    private static func globalIndex(
+    private static func makeGlobalIndex(
         _ index: IndexParameters,
         _ mode: BillingMode,
         _ definitions: [KeyAttributeDefinition]
     ) throws(ServiceError) -> IndexRecord {
-        let definition = try index.definition(definitions)
-        let throughput = try index.capacity.provisioned(mode, index: index.name)
+        let definition = try index.validatedDefinition(definitions)
+        let throughput = try index.capacity.validatedThroughput(mode, index: index.name)
         try index.capacity.checkBillingMode(mode, index: index.name)
         try index.capacity.checkOnDemandLimits(of: "index : \(index.name)", canClear: false)
         try index.capacity.checkWarmThroughput(of: "index \(index.name)", mode, throughput)
@@ -349,30 +349,30 @@ struct IndexListParameters {
         )
     }
 
-    private static func localIndex(
+    private static func makeLocalIndex(
         _ index: IndexParameters,
         _ table: KeySchema,
         _ definitions: [KeyAttributeDefinition]
     ) throws(ServiceError) -> IndexDefinition {
         guard table.sortKey != nil else {
-            throw .invalid(
+            throw .invalidParameter(
                 "Table KeySchema does not have a range key, which is required when specifying a "
                     + "LocalSecondaryIndex"
             )
         }
-        try KeyElement.checkSecondIsSortKey(index.keys)
-        let keys = try KeyElement.indexKeys(index.keys, definitions)
+        try KeySchemaElement.checkSecondIsSortKey(index.keys)
+        let keys = try KeySchemaElement.makeIndexKeys(index.keys, definitions)
         guard keys.sort.count == 1 else {
-            throw .invalid("Index KeySchema does not have a range key for index: \(index.name)")
+            throw .invalidParameter("Index KeySchema does not have a range key for index: \(index.name)")
         }
         guard keys.partition[0] == table.partitionKey else {
             let own = String(decoding: keys.partition[0].name, as: UTF8.self)
             let hash = String(decoding: table.partitionKey.name, as: UTF8.self)
-            throw .invalid(
+            throw .invalidParameter(
                 "Index KeySchema does not have the same leading hash key as table KeySchema for "
                     + "index: \(index.name). index hash key: \(own), table hash key: \(hash)"
             )
         }
-        return IndexDefinition(name: index.name, keys: keys, projection: try index.projection())
+        return IndexDefinition(name: index.name, keys: keys, projection: try index.validatedProjection())
     }
 }

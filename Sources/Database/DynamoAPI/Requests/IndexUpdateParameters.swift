@@ -16,12 +16,12 @@ struct IndexUpdateParameters {
         }
     }
 
-    private let entries: [RequestTree]?
-    private let vectorEntries: [RequestTree]
+    private let entries: [ValidatedRequestJSON]?
+    private let vectorEntries: [ValidatedRequestJSON]
 
-    init(_ tree: RequestTree) {
-        self.entries = tree.structures("GlobalSecondaryIndexUpdates")
-        self.vectorEntries = tree.structures("VectorIndexUpdates") ?? []
+    init(_ tree: ValidatedRequestJSON) {
+        self.entries = tree.structures(named: "GlobalSecondaryIndexUpdates")
+        self.vectorEntries = tree.structures(named: "VectorIndexUpdates") ?? []
     }
 
     /// Whether no index update is listed; an empty list is an error only beside another change.
@@ -30,23 +30,23 @@ struct IndexUpdateParameters {
     /// Whether an index is created or deleted.
     var changesIndexes: Bool {
         self.createsIndexes || !self.vectorEntries.isEmpty
-            || (self.entries ?? []).contains { $0.has("Delete") }
+            || (self.entries ?? []).contains { $0.hasMember("Delete") }
     }
 
     /// Whether a global secondary index is created.
-    var createsIndexes: Bool { (self.entries ?? []).contains { $0.has("Create") } }
+    var createsIndexes: Bool { (self.entries ?? []).contains { $0.hasMember("Create") } }
 
     /// Validates the updates; a new index's key attributes must be defined in this request.
-    func updates(_ definitions: [KeyAttributeDefinition]?) throws(ServiceError) -> [IndexUpdate] {
+    func validatedUpdates(_ definitions: [KeyAttributeDefinition]?) throws(ServiceError) -> [IndexUpdate] {
         guard self.entries?.isEmpty != true else {
-            throw .invalid("List of GlobalSecondaryIndexUpdates is empty")
+            throw .invalidParameter("List of GlobalSecondaryIndexUpdates is empty")
         }
         var all: [Update] = []
         var indexes: Set<String> = []
         for entry in self.entries ?? [] {
             let update = try Self.parseUpdate(entry)
             guard indexes.insert(update.index).inserted else {
-                throw .invalid(
+                throw .invalidParameter(
                     "Only one global secondary index update per index is allowed simultaneously. "
                         + "Index: \(update.index)"
                 )
@@ -56,9 +56,9 @@ struct IndexUpdateParameters {
         var updates: [IndexUpdate] = []
         for update in all {
             switch update {
-            case .create(let index): updates.append(.create(try Self.newIndex(index, definitions)))
+            case .create(let index): updates.append(.create(try Self.makeIndexRecord(index, definitions)))
             case .update(let index, let capacity):
-                try Self.check(capacity, of: index)
+                try Self.checkCapacity(capacity, of: index)
                 updates.append(
                     .update(
                         index,
@@ -72,28 +72,28 @@ struct IndexUpdateParameters {
         }
         // More than one is an error, which the catalog reports once it has found the table.
         for entry in self.vectorEntries.prefix(2) {
-            updates.append(try VectorIndexRequest.update(entry, definitions ?? []))
+            updates.append(try VectorIndexRequest.parseUpdate(entry, definitions ?? []))
         }
         return updates
     }
 
-    private static func parseUpdate(_ entry: RequestTree) throws(ServiceError) -> Update {
+    private static func parseUpdate(_ entry: ValidatedRequestJSON) throws(ServiceError) -> Update {
         var found: [Update] = []
-        if let update = entry.structure("Update") {
-            found.append(.update(update.string("IndexName") ?? "", CapacityParameters(update)))
+        if let update = entry.structure(named: "Update") {
+            found.append(.update(update.string(named: "IndexName") ?? "", CapacityParameters(update)))
         }
-        if let create = entry.structure("Create") { found.append(.create(IndexParameters(create))) }
-        if let delete = entry.structure("Delete") {
-            found.append(.delete(delete.string("IndexName") ?? ""))
+        if let create = entry.structure(named: "Create") { found.append(.create(IndexParameters(create))) }
+        if let delete = entry.structure(named: "Delete") {
+            found.append(.delete(delete.string(named: "IndexName") ?? ""))
         }
         guard let only = found.first else {
-            throw .invalid(
+            throw .invalidParameter(
                 "One of GlobalSecondaryIndexUpdate.Update, GlobalSecondaryIndexUpdate.Create, "
                     + "GlobalSecondaryIndexUpdate.Delete must not be null"
             )
         }
         guard found.count == 1 else {
-            throw .invalid(
+            throw .invalidParameter(
                 "Only one global secondary index action is allowed per GlobalSecondaryIndexUpdate "
                     + "object"
             )
@@ -101,12 +101,12 @@ struct IndexUpdateParameters {
         return only
     }
 
-    private static func check(
+    private static func checkCapacity(
         _ capacity: CapacityParameters,
         of index: String
     ) throws(ServiceError) {
         guard !capacity.hasEmptyWarm else {
-            throw .invalid(
+            throw .invalidParameter(
                 "WarmThroughput must have at least one of ReadUnitsPerSecond or "
                     + "WriteUnitsPerSecond specified for index: \(index)"
             )
@@ -114,14 +114,14 @@ struct IndexUpdateParameters {
         try capacity.checkOnDemandLimits(of: "index : \(index)", canClear: true)
     }
 
-    private static func newIndex(
+    private static func makeIndexRecord(
         _ index: IndexParameters,
         _ definitions: [KeyAttributeDefinition]?
     ) throws(ServiceError) -> IndexRecord {
         guard let definitions, !definitions.isEmpty else {
-            throw .invalid("AttributeDefinitions is not specified for index: " + index.name)
+            throw .invalidParameter("AttributeDefinitions is not specified for index: " + index.name)
         }
-        let definition = try index.definition(definitions)
+        let definition = try index.validatedDefinition(definitions)
         try index.capacity.checkOnDemandLimits(of: "index : \(index.name)", canClear: false)
         return IndexRecord(
             definition: definition,

@@ -4,12 +4,12 @@ public import JSON
 /// Parses DynamoDB JSON items from files, with the same rules and messages as for requests.
 public enum ItemJSON {
     /// Parses `bytes` as exactly one item: `{"name": {"S": "text"}, …}`.
-    public static func read(_ bytes: [UInt8]) throws(ServiceError) -> Item {
+    public static func parseItem(_ bytes: [UInt8]) throws(ServiceError) -> Item {
         try bytes.withUnsafeBufferPointer { (buffer) throws(ServiceError) -> Item in
             var json = JSONReader(buffer)
-            let item = try self.read(&json)
+            let item = try self.readItem(&json)
             var rest = RequestReader(json)
-            try rest.finish()
+            try rest.expectEnd()
             return item
         }
     }
@@ -18,11 +18,11 @@ public enum ItemJSON {
     ///
     /// - Throws: A validation error if a completely read item violates a rule, or a serialization
     ///   error if the input is malformed.
-    public static func read(_ json: inout JSONReader) throws(ServiceError) -> Item {
+    public static func readItem(_ json: inout JSONReader) throws(ServiceError) -> Item {
         var reader = RequestReader(json)
         defer { json = reader.json }
         var attributes = AttributeReader(reserving: 256, .plain)
-        if let item = try attributes.item(&reader) { return item }
+        if let item = try attributes.readItem(&reader) { return item }
         guard let problem = attributes.problem else { preconditionFailure("no item, no problem") }
         let isUnread =
             problem.layer == .shape || problem.text.hasPrefix(NumberError.malformed.message)

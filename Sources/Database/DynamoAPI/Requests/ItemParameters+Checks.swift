@@ -18,11 +18,11 @@ extension ItemParameters {
         requiresKey: Bool = false,
         isQuery: Bool = false
     ) throws(ServiceError) -> ValidatedRead {
-        try ConstraintValidator.checkTableLength(self.table)
+        try ConstraintValidator.checkTableNameNotEmpty(self.table)
         var constraints = ConstraintValidator()
         var checked = ValidatedRead()
         checked.consumedCapacity =
-            constraints.choice(
+            constraints.parseEnum(
                 self.consumedCapacity,
                 of: APIEnums.consumedCapacity,
                 at: "returnConsumedCapacity"
@@ -46,9 +46,9 @@ extension ItemParameters {
             try constraints.throwIfViolated()
             try legacy.checkReadOperator()
         }
-        checked.select = constraints.choice(self.select, of: APIEnums.select, at: "select")
+        checked.select = constraints.parseEnum(self.select, of: APIEnums.select, at: "select")
         if let legacy = self.legacy {
-            legacy.check(&constraints)
+            legacy.checkWriteConstraints(&constraints)
             let path = self.present.contains(.scanFilter) ? "scanFilter" : "queryFilter"
             legacy.checkConditions(filterAt: path, &constraints)
         }
@@ -77,7 +77,7 @@ extension ItemParameters {
 
     // MARK: Expressions
 
-    func checkCombination(
+    func checkExpressionConflicts(
         expressions: [ItemParameter],
         legacy: [ItemParameter]
     ) throws(ServiceError) {
@@ -88,14 +88,14 @@ extension ItemParameters {
             old.removeAll { $0 == .keyConditions }
         }
         if !used.isEmpty, !old.isEmpty {
-            throw self.style.error(
+            throw self.style.makeError(
                 "Can not use both expression and non-expression parameters in the same request: "
-                    + "Non-expression parameters: {\(Self.list(old, ", "))} "
-                    + "Expression parameters: {\(Self.list(used, ", "))}"
+                    + "Non-expression parameters: {\(Self.joinNames(old, separator: ", "))} "
+                    + "Expression parameters: {\(Self.joinNames(used, separator: ", "))}"
             )
         }
         if self.present.contains(.expressionAttributeNames), used.isEmpty {
-            throw self.style.error(
+            throw self.style.makeError(
                 "ExpressionAttributeNames can only be specified when using expressions"
             )
         }
@@ -103,7 +103,7 @@ extension ItemParameters {
         if self.present.contains(.expressionAttributeValues), !valued.isEmpty,
             !valued.contains(where: self.present.contains)
         {
-            throw self.style.error(
+            throw self.style.makeError(
                 "ExpressionAttributeValues can only be specified when using expressions"
             )
         }
@@ -113,17 +113,17 @@ extension ItemParameters {
         .projectionExpression, .filterExpression, .keyConditionExpression,
     ])
 
-    private static func list(_ parameters: [ItemParameter], _ separator: String) -> String {
+    private static func joinNames(_ parameters: [ItemParameter], separator: String) -> String {
         parameters.map { "\($0.name)" }.joined(separator: separator)
     }
 
     /// Rejects invalid expression values, but reports invalid names first.
-    func checkValues() throws(ServiceError) {
+    func checkExpressionValues() throws(ServiceError) {
         guard let problem = self.valuesProblem else { return }
         do throws(ExpressionError) {
-            _ = try Substitutions(ExpressionBindings(names: self.names))
+            _ = try ExpressionPlaceholders(ExpressionBindings(names: self.names))
         } catch {
-            throw self.style.error(error.message)
+            throw self.style.makeError(error.message)
         }
         throw problem
     }

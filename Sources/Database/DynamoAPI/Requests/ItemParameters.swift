@@ -38,12 +38,12 @@ enum ItemParameter: UInt8, CaseIterable {
     }()
 
     /// The member with this name, or nil.
-    static func named(_ text: JSONText, _ json: JSONReader) -> ItemParameter? {
-        if json.isText(text, "TableName") { return .tableName }
-        if json.isText(text, "Key") { return .key }
-        if json.isText(text, "Item") { return .item }
+    static func find(named text: JSONStringSpan, in json: JSONReader) -> ItemParameter? {
+        if json.stringEquals(text, "TableName") { return .tableName }
+        if json.stringEquals(text, "Key") { return .key }
+        if json.stringEquals(text, "Item") { return .item }
         guard text.range.count < self.byLength.count else { return nil }
-        for candidate in self.byLength[text.range.count] where json.isText(text, candidate.name) {
+        for candidate in self.byLength[text.range.count] where json.stringEquals(text, candidate.name) {
             return candidate
         }
         return nil
@@ -71,7 +71,7 @@ struct ItemParameterSet: OptionSet {
 
 /// The members of one request on items, typed but not yet checked against each other.
 struct ItemParameters {
-    let style: ValidationStyle
+    let style: ValidationErrorFormat
     /// The members that the request contains.
     private(set) var present = ItemParameterSet(rawValue: 0)
     var table: String?
@@ -112,15 +112,15 @@ struct ItemParameters {
         self.style = reader.style
         try reader.beginObject(expected)
         while let name = try reader.nextMember() {
-            guard let parameter = ItemParameter.named(name, reader.json),
+            guard let parameter = ItemParameter.find(named: name, in: reader.json),
                 accepted.contains(parameter)
             else {
-                try reader.skip()
+                try reader.skipValue()
                 continue
             }
             guard !self.present.contains(parameter) else { throw reader.duplicateMemberError() }
             self.present.insert(parameter)
-            try self.read(parameter, &reader)
+            try self.readParameter(parameter, &reader)
         }
     }
 
@@ -129,61 +129,61 @@ struct ItemParameters {
         request shape: String,
         _ reader: inout RequestReader,
         _ accepted: ItemParameterSet,
-        _ style: ValidationStyle = .plain
+        _ style: ValidationErrorFormat = .plain
     ) throws(ServiceError) {
         reader.style = style
         try self.init(&reader, accepting: accepted, .valueStructure(shape))
-        try reader.finish()
+        try reader.expectEnd()
     }
 
-    private mutating func read(
+    private mutating func readParameter(
         _ parameter: ItemParameter,
         _ reader: inout RequestReader
     ) throws(ServiceError) {
         switch parameter {
         case .tableName:
-            let text = try reader.string()
-            guard RequestedTable.isARN(text) else {
+            let text = try reader.readString()
+            guard TableNameParser.isARN(text) else {
                 self.table = text
                 return
             }
-            reader.arns.record(text)
+            reader.arns.recordIfARN(text)
             // A transaction validates the ARN later, with its other members.
             guard self.style != .uncounted else {
                 if TableARNError(text, in: reader.region) == .otherAccount { throw .otherAccount }
                 self.table = text
                 return
             }
-            try RequestedTable.checkItemARN(text, in: reader.region)
-            self.table = RequestedTable.name(text)
-        case .indexName: self.index = try reader.string()
-        case .item: (self.item, self.itemProblem) = try Self.attributes(&reader)
-        case .key: (self.key, self.keyProblem) = try Self.attributes(&reader, areKey: true)
+            try TableNameParser.checkItemARN(text, in: reader.region)
+            self.table = TableNameParser.tableName(from: text)
+        case .indexName: self.index = try reader.readString()
+        case .item: (self.item, self.itemProblem) = try Self.readAttributes(&reader)
+        case .key: (self.key, self.keyProblem) = try Self.readAttributes(&reader, areKey: true)
         case .exclusiveStartKey:
-            (self.startKey, self.startKeyProblem) = try Self.attributes(&reader, areKey: true)
-        case .conditionExpression: self.condition = try reader.bytes()
-        case .updateExpression: self.update = try reader.bytes()
-        case .projectionExpression: self.projection = try reader.bytes()
-        case .filterExpression: self.filter = try reader.bytes()
-        case .keyConditionExpression: self.keyCondition = try reader.bytes()
-        case .expressionAttributeNames: self.names = try BindingsReader.names(&reader)
+            (self.startKey, self.startKeyProblem) = try Self.readAttributes(&reader, areKey: true)
+        case .conditionExpression: self.condition = try reader.readStringBytes()
+        case .updateExpression: self.update = try reader.readStringBytes()
+        case .projectionExpression: self.projection = try reader.readStringBytes()
+        case .filterExpression: self.filter = try reader.readStringBytes()
+        case .keyConditionExpression: self.keyCondition = try reader.readStringBytes()
+        case .expressionAttributeNames: self.names = try ExpressionBindingsReader.readNames(&reader)
         case .expressionAttributeValues:
-            (self.values, self.valuesProblem) = try BindingsReader.values(&reader)
-        case .returnValues: self.returnValues = try reader.string()
+            (self.values, self.valuesProblem) = try ExpressionBindingsReader.readValues(&reader)
+        case .returnValues: self.returnValues = try reader.readString()
         case .returnValuesOnConditionCheckFailure:
-            self.onConditionFailure = try reader.string()
-        case .returnConsumedCapacity: self.consumedCapacity = try reader.string()
-        case .returnItemCollectionMetrics: self.collectionMetrics = try reader.string()
-        case .select: self.select = try reader.string()
-        case .limit: self.limit = try reader.integer()
-        case .segment: self.segment = try reader.integer()
-        case .totalSegments: self.totalSegments = try reader.integer()
-        case .consistentRead: self.consistentRead = try reader.bool()
-        case .scanIndexForward: self.scansForward = try reader.bool()
+            self.onConditionFailure = try reader.readString()
+        case .returnConsumedCapacity: self.consumedCapacity = try reader.readString()
+        case .returnItemCollectionMetrics: self.collectionMetrics = try reader.readString()
+        case .select: self.select = try reader.readString()
+        case .limit: self.limit = try reader.readInteger()
+        case .segment: self.segment = try reader.readInteger()
+        case .totalSegments: self.totalSegments = try reader.readInteger()
+        case .consistentRead: self.consistentRead = try reader.readBool()
+        case .scanIndexForward: self.scansForward = try reader.readBool()
         case .expected, .conditionalOperator, .attributeUpdates, .keyConditions, .queryFilter,
             .scanFilter, .attributesToGet:
             let legacy = self.legacy ?? LegacyParameters()
-            try legacy.read(parameter, &reader)
+            try legacy.readParameter(parameter, &reader)
             self.legacy = legacy
         }
     }
@@ -194,12 +194,12 @@ struct ItemParameters {
     ///
     /// Most GetItem, PutItem and DeleteItem requests have this form, and need no other check than
     /// that of their attributes. `ConsistentRead` is always valid and does not count.
-    func table(ifOnlyWith subject: ItemParameter) -> String? {
+    func fastPathTableName(requiring subject: ItemParameter) -> String? {
         var expected = ItemParameterSet(rawValue: 0)
         expected.insert(.tableName)
         expected.insert(subject)
         if self.present.contains(.consistentRead) { expected.insert(.consistentRead) }
-        guard self.present == expected, let table = self.table, RequestedTable.isValidName(table)
+        guard self.present == expected, let table = self.table, TableNameParser.isValidName(table)
         else { return nil }
         return table
     }
@@ -211,7 +211,7 @@ struct ItemParameters {
     ) throws(ServiceError) {
         // Fast path: most requests have neither bindings nor legacy parameters.
         if !self.present.isDisjoint(with: Self.conflictCandidates) {
-            try self.checkCombination(expressions: expressions, legacy: legacy)
+            try self.checkExpressionConflicts(expressions: expressions, legacy: legacy)
         }
     }
 
@@ -221,32 +221,32 @@ struct ItemParameters {
     ])
 
     func checkedItem() throws(ServiceError) -> Item {
-        if let problem = self.itemProblem { throw problem.error(self.style) }
+        if let problem = self.itemProblem { throw problem.makeError(self.style) }
         return self.item ?? Item()
     }
 
     func checkedKey() throws(ServiceError) -> Item {
-        if let problem = self.keyProblem { throw problem.error(self.style) }
+        if let problem = self.keyProblem { throw problem.makeError(self.style) }
         return self.key ?? Item()
     }
 
     // MARK: Parts of requests
 
-    static func attributes(
+    static func readAttributes(
         _ reader: inout RequestReader,
         areKey: Bool = false
     ) throws(ServiceError) -> (Item?, AttributeViolation?) {
         // Packed attributes are shorter than their JSON, so most items never grow their buffer.
         let capacity = min(reader.json.remainingCount, areKey ? 128 : 2_048)
         var attributes = AttributeReader(reserving: capacity, reader.style)
-        let item = try attributes.item(&reader)
+        let item = try attributes.readItem(&reader)
         return (item, attributes.problem)
     }
 
-    static func attributeNames(_ reader: inout RequestReader) throws(ServiceError) -> [[UInt8]] {
+    static func readAttributeNames(_ reader: inout RequestReader) throws(ServiceError) -> [[UInt8]] {
         var names: [[UInt8]] = []
         try reader.beginArray(.list)
-        while try reader.nextElement() { names.append(try reader.bytes()) }
+        while try reader.nextElement() { names.append(try reader.readStringBytes()) }
         return names
     }
 

@@ -33,19 +33,19 @@ enum ActualJSONType: String, Sendable {
 enum JSONTypeMismatch {
     static let namespace = "com.amazonaws.dynamodb.v20120810."
 
-    static func error(_ expected: ExpectedJSONType, _ found: ActualJSONType) -> ServiceError {
-        ServiceError(.serialization, self.text(expected, found))
+    static func makeError(expected: ExpectedJSONType, found: ActualJSONType) -> ServiceError {
+        ServiceError(.serialization, self.errorMessage(expected: expected, found: found))
     }
 
-    private static func text(_ expected: ExpectedJSONType, _ found: ActualJSONType) -> String {
+    private static func errorMessage(expected: ExpectedJSONType, found: ActualJSONType) -> String {
         switch expected {
-        case .string: self.scalar("String", found)
-        case .integer: self.scalar("Integer", found)
-        case .long: self.scalar("Long", found)
+        case .string: self.scalarMessage(typeName: "String", found: found)
+        case .integer: self.scalarMessage(typeName: "Integer", found: found)
+        case .long: self.scalarMessage(typeName: "Long", found: found)
         case .boolean:
             found == .string
                 ? "Unexpected token received from parser"
-                : self.scalar("Boolean", found)
+                : self.scalarMessage(typeName: "Boolean", found: found)
         case .blob:
             switch found {
             case .array: "Unrecognized collection type class java.nio.ByteBuffer"
@@ -73,7 +73,7 @@ enum JSONTypeMismatch {
 
     private static let structureFound = "Start of structure or map found where not expected"
 
-    private static func scalar(_ name: String, _ found: ActualJSONType) -> String {
+    private static func scalarMessage(typeName name: String, found: ActualJSONType) -> String {
         switch found {
         case .isTrue, .isFalse, .integer, .decimal, .string, .null:
             "\(found.rawValue)_VALUE cannot be converted to \(name)"

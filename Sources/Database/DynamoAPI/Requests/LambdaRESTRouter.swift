@@ -9,16 +9,15 @@ public enum LambdaRESTRouter {
     private static let root = "/2015-03-31/event-source-mappings"
     private static let tagsRoot = "/2017-03-31/tags/"
 
-    /// Returns whether a path looks like one of Lambda's; ``translate(_:_:)`` checks that it is
-    /// supported.
-    public static func isLambda(_ path: some StringProtocol) -> Bool {
+    /// Returns whether a path looks like one of Lambda's, whether or not Atoll supports it.
+    public static func isLambdaPath(_ path: some StringProtocol) -> Bool {
         path.hasPrefix("/20") && path.dropFirst(11).first == "/"
     }
 
     /// Returns one buffer with the request's target followed by its body.
     ///
     /// - Throws: The error to return to the client.
-    public static func translate(
+    public static func translateRequest(
         _ request: HTTPRequest,
         _ bytes: [UInt8]
     ) throws(ServiceError) -> (bytes: [UInt8], target: Range<Int>, body: Range<Int>) {
@@ -28,8 +27,8 @@ public enum LambdaRESTRouter {
             throw ServiceError(.missingAuthenticationToken, "Missing Authentication Token")
         }
         let path = String(decoding: bytes[request.path], as: UTF8.self)
-        let (operation, member) = try self.route(request.method, path)
-        var body = try self.body(request, bytes)
+        let (operation, member) = try self.findOperation(method: request.method, path: path)
+        var body = try self.makeJSONBody(request, bytes)
         if let (name, text) = member {
             body[name] = .string(PercentCoding.decoded(ArraySlice(text.utf8)))
         }
@@ -39,9 +38,9 @@ public enum LambdaRESTRouter {
     }
 
     /// Returns the operation, and the member that the end of the path holds.
-    private static func route(
-        _ method: HTTPMethod,
-        _ path: String
+    private static func findOperation(
+        method: HTTPMethod,
+        path: String
     ) throws(ServiceError) -> (ServiceOperation, (String, Substring)?) {
         if path.hasPrefix(self.tagsRoot) {
             let member = ("Resource", path.dropFirst(self.tagsRoot.count))
@@ -71,7 +70,7 @@ public enum LambdaRESTRouter {
     }
 
     /// Returns the JSON body merged with the query parameters.
-    private static func body(
+    private static func makeJSONBody(
         _ request: HTTPRequest,
         _ bytes: [UInt8]
     ) throws(ServiceError) -> JSONValue {

@@ -4,24 +4,24 @@ import HTTP
 
 /// A request's legacy (pre-expression) parameters, parsed but not yet validated.
 final class LegacyParameters {
-    private(set) var expected: [LegacyEntry]?
+    private(set) var expected: [LegacyParameterEntry]?
     private(set) var conditionalOperator: String?
-    private(set) var attributeUpdates: [LegacyEntry]?
-    private(set) var keyConditions: [LegacyEntry]?
+    private(set) var attributeUpdates: [LegacyParameterEntry]?
+    private(set) var keyConditions: [LegacyParameterEntry]?
     /// `QueryFilter` or `ScanFilter`.
-    private(set) var filter: [LegacyEntry]?
+    private(set) var filter: [LegacyParameterEntry]?
     private(set) var attributesToGet: [[UInt8]]?
 
-    func read(_ parameter: ItemParameter, _ reader: inout RequestReader) throws(ServiceError) {
+    func readParameter(_ parameter: ItemParameter, _ reader: inout RequestReader) throws(ServiceError) {
         switch parameter {
         case .expected:
-            self.expected = try LegacyEntry.read(&reader, "ExpectedAttributeValue")
+            self.expected = try LegacyParameterEntry.readEntries(&reader, shape: "ExpectedAttributeValue")
         case .attributeUpdates:
-            self.attributeUpdates = try LegacyEntry.read(&reader, "AttributeValueUpdate")
-        case .keyConditions: self.keyConditions = try LegacyEntry.read(&reader, "Condition")
-        case .queryFilter, .scanFilter: self.filter = try LegacyEntry.read(&reader, "Condition")
-        case .conditionalOperator: self.conditionalOperator = try reader.string()
-        case .attributesToGet: self.attributesToGet = try ItemParameters.attributeNames(&reader)
+            self.attributeUpdates = try LegacyParameterEntry.readEntries(&reader, shape: "AttributeValueUpdate")
+        case .keyConditions: self.keyConditions = try LegacyParameterEntry.readEntries(&reader, shape: "Condition")
+        case .queryFilter, .scanFilter: self.filter = try LegacyParameterEntry.readEntries(&reader, shape: "Condition")
+        case .conditionalOperator: self.conditionalOperator = try reader.readString()
+        case .attributesToGet: self.attributesToGet = try ItemParameters.readAttributeNames(&reader)
         default: preconditionFailure("not a legacy parameter")
         }
     }
@@ -32,7 +32,7 @@ final class LegacyParameters {
 
     /// Validates a write's `ConditionalOperator`, which is checked before its conditions.
     func checkOperator(_ constraints: inout ConstraintValidator) {
-        _ = constraints.choice(
+        _ = constraints.parseEnum(
             self.conditionalOperator,
             of: APIEnums.conditionalOperator,
             message: Self.badOperator
@@ -40,12 +40,12 @@ final class LegacyParameters {
     }
 
     /// Rejects a `ConditionalOperator` with fewer than two conditions.
-    func checkOperandCount(_ style: ValidationStyle) throws(ServiceError) {
+    func checkOperandCount(_ style: ValidationErrorFormat) throws(ServiceError) {
         guard self.conditionalOperator != nil else { return }
         switch self.expected?.count ?? self.filter?.count ?? 0 {
-        case 0: throw style.error("ConditionalOperator cannot be used without Filter or Expected")
+        case 0: throw style.makeError("ConditionalOperator cannot be used without Filter or Expected")
         case 1:
-            throw style.error(
+            throw style.makeError(
                 "ConditionalOperator can only be used when Filter or Expected has two or more "
                     + "elements"
             )
@@ -64,15 +64,15 @@ final class LegacyParameters {
     }
 
     /// Validates `Expected` and `AttributeUpdates`.
-    func check(_ constraints: inout ConstraintValidator) {
-        LegacyEntry.check(self.expected, at: "expected", requiresOperator: false, &constraints)
-        LegacyEntry.check(updates: self.attributeUpdates, &constraints)
+    func checkWriteConstraints(_ constraints: inout ConstraintValidator) {
+        LegacyParameterEntry.checkOperators(self.expected, at: "expected", requiresOperator: false, &constraints)
+        LegacyParameterEntry.checkUpdateActions(self.attributeUpdates, &constraints)
     }
 
     /// Validates the filter and `KeyConditions` of a read.
     func checkConditions(filterAt path: String, _ constraints: inout ConstraintValidator) {
-        LegacyEntry.check(self.filter, at: path, requiresOperator: true, &constraints)
-        LegacyEntry.check(
+        LegacyParameterEntry.checkOperators(self.filter, at: path, requiresOperator: true, &constraints)
+        LegacyParameterEntry.checkOperators(
             self.keyConditions,
             at: "keyConditions",
             requiresOperator: true,
@@ -82,7 +82,7 @@ final class LegacyParameters {
 }
 
 extension ItemParameters {
-    private func combine(_ conditions: [LegacyCondition]) throws(ServiceError) -> LegacyConditions {
+    private func combineConditions(_ conditions: [LegacyCondition]) throws(ServiceError) -> LegacyConditions {
         let isDisjunction = self.legacy?.conditionalOperator == "OR"
         let legacy = LegacyConditions(conditions, isDisjunction: isDisjunction)
         guard legacy.isWithinBounds else { throw self.tooManyConditions }
@@ -90,33 +90,33 @@ extension ItemParameters {
     }
 
     private var tooManyConditions: ServiceError {
-        self.style.error(AttributeReader.invalid + "Too many conditions in the request")
+        self.style.makeError(AttributeReader.invalid + "Too many conditions in the request")
     }
 
     /// `Expected` as conditions; nil without it.
     func checkedExpectations() throws(ServiceError) -> LegacyConditions? {
         guard let entries = self.legacy?.expected else { return nil }
         var conditions: [LegacyCondition] = []
-        for entry in entries { conditions.append(try entry.expectation(self.style)) }
-        return try self.combine(conditions)
+        for entry in entries { conditions.append(try entry.validatedExpectation(self.style)) }
+        return try self.combineConditions(conditions)
     }
 
     /// `QueryFilter` or `ScanFilter`; nil without it.
     func checkedFilter() throws(ServiceError) -> LegacyConditions? {
         guard let entries = self.legacy?.filter else { return nil }
         var conditions: [LegacyCondition] = []
-        for entry in entries { conditions.append(try entry.condition(self.style)) }
-        return try self.combine(conditions)
+        for entry in entries { conditions.append(try entry.validatedCondition(self.style)) }
+        return try self.combineConditions(conditions)
     }
 
     func checkedKeyConditions() throws(ServiceError) -> [LegacyCondition] {
         var conditions: [LegacyCondition] = []
         guard let entries = self.legacy?.keyConditions else { return conditions }
-        for entry in entries { conditions.append(try entry.condition(self.style)) }
+        for entry in entries { conditions.append(try entry.validatedCondition(self.style)) }
         // An index can have several partition and sort key attributes; its schema decides later.
         let countMax = self.index == nil ? 2 : 2 * IndexKeys.attributesMax
         guard (1...countMax).contains(conditions.count) else {
-            throw self.style.error(KeyConditionExpression.legacyCountError.message)
+            throw self.style.makeError(KeyConditionExpression.legacyCountError.message)
         }
         return conditions
     }
@@ -124,7 +124,7 @@ extension ItemParameters {
     func checkedUpdates() throws(ServiceError) -> [LegacyUpdate] {
         var updates: [LegacyUpdate] = []
         for entry in self.legacy?.attributeUpdates ?? [] {
-            updates.append(try entry.update(self.style))
+            updates.append(try entry.validatedUpdate(self.style))
         }
         guard updates.count <= UpdateExpression.legacyMax else { throw self.tooManyConditions }
         return updates
@@ -140,15 +140,15 @@ extension ItemParameters {
 
     static func checkDistinct(
         _ attributes: [[UInt8]]?,
-        _ style: ValidationStyle
+        _ style: ValidationErrorFormat
     ) throws(ServiceError) {
         guard let attributes, attributes.count > 1 else { return }
         guard attributes.count <= ProjectionExpression.attributesMax else {
-            throw style.error(AttributeReader.invalid + "Too many attributes in the request")
+            throw style.makeError(AttributeReader.invalid + "Too many attributes in the request")
         }
-        let sorted = attributes.sorted { ByteOrder.isLess($0, $1) }
+        let sorted = attributes.sorted { ByteComparison.isLess($0, $1) }
         for (left, right) in zip(sorted, sorted.dropFirst()) where left == right {
-            throw style.error(
+            throw style.makeError(
                 AttributeReader.invalid + "Duplicate value in attribute name: "
                     + String(decoding: left, as: UTF8.self)
             )

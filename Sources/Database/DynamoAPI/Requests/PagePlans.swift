@@ -17,10 +17,10 @@ public struct QueryPlan: Sendable {
     }
 
     private init(parsing request: QueryRequest) throws(ExpressionError) {
-        var names = try Substitutions(request.bindings)
+        var names = try ExpressionPlaceholders(request.bindings)
         self.request = request
-        self.filter = try names.condition(request.filter, request.queryFilter, kind: .filter)
-        self.projection = try names.projection(request.projection, request.attributesToGet)
+        self.filter = try names.parseCondition(request.filter, legacy: request.queryFilter, kind: .filter)
+        self.projection = try names.parseProjection(request.projection, legacy: request.attributesToGet)
         if let text = request.keyCondition {
             self.keyCondition = try KeyConditionExpression(parsing: text, &names)
         } else {
@@ -32,9 +32,9 @@ public struct QueryPlan: Sendable {
 
 extension QueryRequest {
     /// Returns the key range that the query selects, or nil if the query is invalid.
-    public func range(of keys: IndexKeys) -> IndexRange? {
+    public func keyRange(of keys: IndexKeys) -> IndexKeyCondition? {
         guard let plan = try? QueryPlan(self) else { return nil }
-        return try? plan.keyCondition.resolved(keys: keys)
+        return try? plan.keyCondition.resolveIndexRange(keys: keys)
     }
 }
 
@@ -45,9 +45,9 @@ public struct ScanPlan: Sendable {
 
     public init(_ request: ScanRequest) throws(ServiceError) {
         do throws(ExpressionError) {
-            var names = try Substitutions(request.bindings)
-            self.filter = try names.condition(request.filter, request.scanFilter, kind: .filter)
-            self.projection = try names.projection(request.projection, request.attributesToGet)
+            var names = try ExpressionPlaceholders(request.bindings)
+            self.filter = try names.parseCondition(request.filter, legacy: request.scanFilter, kind: .filter)
+            self.projection = try names.parseProjection(request.projection, legacy: request.attributesToGet)
             try names.requireAllUsed()
         } catch {
             throw .validation(error.message)

@@ -38,12 +38,12 @@ public struct ReplicaReadCapacity: Equatable, Sendable {
 
 extension ReplicaSettings {
     /// Reads the settings of every region that `ReplicaUpdates` creates or updates.
-    static func parseAll(_ trees: [RequestTree]) throws(ServiceError) -> [ReplicaSettings] {
+    static func parseAll(_ trees: [ValidatedRequestJSON]) throws(ServiceError) -> [ReplicaSettings] {
         var all: [ReplicaSettings] = []
         var positions: [String: Int] = [:]
         for tree in trees {
-            let update = tree.structure("Update")
-            guard let action = tree.structure("Create") ?? update else { continue }
+            let update = tree.structure(named: "Update")
+            guard let action = tree.structure(named: "Create") ?? update else { continue }
             let settings = try ReplicaSettings(action)
             guard update == nil || settings != ReplicaSettings(region: settings.region) else {
                 throw .noReplicaAction
@@ -54,7 +54,7 @@ extension ReplicaSettings {
                 continue
             }
             guard all[position] == settings else {
-                throw .invalid(
+                throw .invalidParameter(
                     "ReplicaUpdates has different settings for the same region. Put all settings "
                         + "of a replica into one action."
                 )
@@ -63,26 +63,26 @@ extension ReplicaSettings {
         return all
     }
 
-    private init(_ action: RequestTree) throws(ServiceError) {
+    private init(_ action: ValidatedRequestJSON) throws(ServiceError) {
         // Terraform sends an empty string for a replica without a key.
-        let key = action.string("KMSMasterKeyId")
+        let key = action.string(named: "KMSMasterKeyId")
         self.init(
-            region: action.string("RegionName") ?? "",
+            region: action.string(named: "RegionName") ?? "",
             key: key == "" ? nil : key,
-            tableClass: action.choice("TableClassOverride", of: APIEnums.tableClass)
+            tableClass: action.enumValue(named: "TableClassOverride", of: APIEnums.tableClass)
         )
-        try self.addReads(action, index: nil)
-        for index in action.structures("GlobalSecondaryIndexes") ?? [] {
-            try self.addReads(index, index: index.string("IndexName"))
+        try self.addReadOverrides(action, index: nil)
+        for index in action.structures(named: "GlobalSecondaryIndexes") ?? [] {
+            try self.addReadOverrides(index, index: index.string(named: "IndexName"))
         }
     }
 
-    private mutating func addReads(_ tree: RequestTree, index: String?) throws(ServiceError) {
-        let units = tree.structure("ProvisionedThroughputOverride")?.integer("ReadCapacityUnits")
-        let limit = tree.structure("OnDemandThroughputOverride")?.integer("MaxReadRequestUnits")
+    private mutating func addReadOverrides(_ tree: ValidatedRequestJSON, index: String?) throws(ServiceError) {
+        let units = tree.structure(named: "ProvisionedThroughputOverride")?.integer(named: "ReadCapacityUnits")
+        let limit = tree.structure(named: "OnDemandThroughputOverride")?.integer(named: "MaxReadRequestUnits")
         if let limit, limit < 1, limit != -1 {
             let owner = index.map { "index : \($0)" } ?? "table"
-            throw .invalid(
+            throw .invalidParameter(
                 "Requested MaxReadRequestUnits for OnDemandThroughput for \(owner) is outside of "
                     + "valid range"
             )

@@ -13,19 +13,19 @@ public enum ReplicaUpdate: Hashable, Sendable {
 
 extension ReplicaUpdate {
     /// Reads `ReplicaUpdates`; a repeated action counts once.
-    static func parseAll(_ trees: [RequestTree]) throws(ServiceError) -> [ReplicaUpdate] {
+    static func parseAll(_ trees: [ValidatedRequestJSON]) throws(ServiceError) -> [ReplicaUpdate] {
         var updates: [ReplicaUpdate] = []
         var seen: Set<ReplicaUpdate> = []
         for tree in trees {
             var found: [ReplicaUpdate] = []
-            if let create = tree.structure("Create") {
-                found.append(.create(region: create.string("RegionName") ?? ""))
+            if let create = tree.structure(named: "Create") {
+                found.append(.create(region: create.string(named: "RegionName") ?? ""))
             }
-            if let update = tree.structure("Update") {
-                found.append(.update(region: update.string("RegionName") ?? ""))
+            if let update = tree.structure(named: "Update") {
+                found.append(.update(region: update.string(named: "RegionName") ?? ""))
             }
-            if let delete = tree.structure("Delete") {
-                found.append(.delete(region: delete.string("RegionName") ?? ""))
+            if let delete = tree.structure(named: "Delete") {
+                found.append(.delete(region: delete.string(named: "RegionName") ?? ""))
             }
             guard let only = found.first else {
                 throw .noReplicaAction

@@ -6,7 +6,7 @@ import JSON
 struct RequestReader {
     var json: JSONReader
     /// The wording of validation errors.
-    var style = ValidationStyle.plain
+    var style = ValidationErrorFormat.plain
     /// The endpoint against which ARNs are checked, or nil if they were already checked.
     let endpoint: ServiceEndpoint?
     /// The table ARNs that have been read so far.
@@ -25,64 +25,64 @@ struct RequestReader {
     var region: String? { self.endpoint?.region }
 
     /// Returns whether the next value is non-null, consuming it if it is null.
-    mutating func isPresent() throws(ServiceError) -> Bool {
+    mutating func hasNonNullValue() throws(ServiceError) -> Bool {
         do throws(JSONError) {
             guard try self.json.isNullNext() else { return true }
-            try self.json.null()
+            try self.json.expectNull()
             return false
         } catch {
             throw ServiceError(error)
         }
     }
 
-    mutating func kind() throws(ServiceError) -> JSONKind {
-        do throws(JSONError) { return try self.json.kind() } catch { throw ServiceError(error) }
+    mutating func peekKind() throws(ServiceError) -> JSONKind {
+        do throws(JSONError) { return try self.json.peekKind() } catch { throw ServiceError(error) }
     }
 
     /// The error for the next value, which is not what was expected.
     mutating func typeMismatchError(_ expected: ExpectedJSONType) throws(ServiceError) -> ServiceError {
-        switch try self.kind() {
-        case .object: return JSONTypeMismatch.error(expected, .object)
+        switch try self.peekKind() {
+        case .object: return JSONTypeMismatch.makeError(expected: expected, found: .object)
         case .array:
             // DynamoDB's newer front end returns an empty message here.
             guard self.style != .uncounted else { return ServiceError(.serialization, "") }
-            return JSONTypeMismatch.error(expected, .array)
-        case .string: return JSONTypeMismatch.error(expected, .string)
-        case .isTrue: return JSONTypeMismatch.error(expected, .isTrue)
-        case .isFalse: return JSONTypeMismatch.error(expected, .isFalse)
-        case .null: return JSONTypeMismatch.error(expected, .null)
+            return JSONTypeMismatch.makeError(expected: expected, found: .array)
+        case .string: return JSONTypeMismatch.makeError(expected: expected, found: .string)
+        case .isTrue: return JSONTypeMismatch.makeError(expected: expected, found: .isTrue)
+        case .isFalse: return JSONTypeMismatch.makeError(expected: expected, found: .isFalse)
+        case .null: return JSONTypeMismatch.makeError(expected: expected, found: .null)
         case .number:
             do throws(JSONError) {
-                let isDecimal = try self.json.number().isDecimal
-                return JSONTypeMismatch.error(expected, isDecimal ? .decimal : .integer)
+                let isDecimal = try self.json.readNumber().isDecimal
+                return JSONTypeMismatch.makeError(expected: expected, found: isDecimal ? .decimal : .integer)
             } catch {
                 return ServiceError(error)
             }
         }
     }
 
-    mutating func text(_ expected: ExpectedJSONType = .string) throws(ServiceError) -> JSONText {
+    mutating func readRawString(_ expected: ExpectedJSONType = .string) throws(ServiceError) -> JSONStringSpan {
         do throws(JSONError) {
-            if let text = try self.json.stringIfNext() { return text }
+            if let text = try self.json.readStringIfNext() { return text }
         } catch {
             throw ServiceError(error)
         }
         throw try self.typeMismatchError(expected)
     }
 
-    mutating func string() throws(ServiceError) -> String {
-        let text = try self.text()
-        return self.json.string(of: text)
+    mutating func readString() throws(ServiceError) -> String {
+        let text = try self.readRawString()
+        return self.json.decodeString(text)
     }
 
-    mutating func bytes() throws(ServiceError) -> [UInt8] {
-        let text = try self.text()
+    mutating func readStringBytes() throws(ServiceError) -> [UInt8] {
+        let text = try self.readRawString()
         return self.json.bytes(of: text)
     }
 
-    mutating func bool() throws(ServiceError) -> Bool {
+    mutating func readBool() throws(ServiceError) -> Bool {
         do throws(JSONError) {
-            switch try self.json.kind() {
+            switch try self.json.peekKind() {
             case .isTrue:
                 try self.json.expectTrue()
                 return true
@@ -98,11 +98,11 @@ struct RequestReader {
     }
 
     /// Reads an integer, truncating fractions and saturating on overflow as DynamoDB does.
-    mutating func integer() throws(ServiceError) -> Int {
-        guard try self.kind() == .number else { throw try self.typeMismatchError(.integer) }
+    mutating func readInteger() throws(ServiceError) -> Int {
+        guard try self.peekKind() == .number else { throw try self.typeMismatchError(.integer) }
         do throws(JSONError) {
-            let (range, _) = try self.json.number()
-            return RequestNumber.integerPart(self.json.bytes(of: range))
+            let (range, _) = try self.json.readNumber()
+            return RequestIntegerParser.integerPart(self.json.bytes(of: range))
         } catch {
             throw ServiceError(error)
         }
@@ -110,7 +110,7 @@ struct RequestReader {
 
     mutating func beginObject(_ expected: ExpectedJSONType) throws(ServiceError) {
         do throws(JSONError) {
-            if try self.json.beginIfNext(UInt8(ascii: "{")) { return }
+            if try self.json.beginContainerIfNext(UInt8(ascii: "{")) { return }
         } catch {
             throw ServiceError(error)
         }
@@ -119,27 +119,27 @@ struct RequestReader {
 
     mutating func beginArray(_ expected: ExpectedJSONType) throws(ServiceError) {
         do throws(JSONError) {
-            if try self.json.beginIfNext(UInt8(ascii: "[")) { return }
+            if try self.json.beginContainerIfNext(UInt8(ascii: "[")) { return }
         } catch {
             throw ServiceError(error)
         }
         throw try self.typeMismatchError(expected)
     }
 
-    mutating func beginTagged() throws(ServiceError) -> UInt8? {
-        do throws(JSONError) { return try self.json.beginTagged() } catch {
+    mutating func beginTypedValue() throws(ServiceError) -> UInt8? {
+        do throws(JSONError) { return try self.json.beginTypeTaggedValue() } catch {
             throw ServiceError(error)
         }
     }
 
-    mutating func nextName() throws(ServiceError) -> JSONText? {
+    mutating func nextName() throws(ServiceError) -> JSONStringSpan? {
         do throws(JSONError) { return try self.json.nextName() } catch { throw ServiceError(error) }
     }
 
     /// Returns the name of the next non-null member.
-    mutating func nextMember() throws(ServiceError) -> JSONText? {
+    mutating func nextMember() throws(ServiceError) -> JSONStringSpan? {
         while let name = try self.nextName() {
-            if try self.isPresent() { return name }
+            if try self.hasNonNullValue() { return name }
         }
         return nil
     }
@@ -150,12 +150,12 @@ struct RequestReader {
         }
     }
 
-    mutating func skip() throws(ServiceError) {
-        do throws(JSONError) { try self.json.skip() } catch { throw ServiceError(error) }
+    mutating func skipValue() throws(ServiceError) {
+        do throws(JSONError) { try self.json.skipValue() } catch { throw ServiceError(error) }
     }
 
-    mutating func finish() throws(ServiceError) {
-        do throws(JSONError) { try self.json.finish() } catch { throw ServiceError(error) }
+    mutating func expectEnd() throws(ServiceError) {
+        do throws(JSONError) { try self.json.expectEndOfInput() } catch { throw ServiceError(error) }
     }
 
     /// The error for a member that an object has twice.

@@ -10,10 +10,10 @@ enum StreamIdentifiers {
     ]
 
     /// `Limit` of a page of streams or shards.
-    static func pageLimit(_ tree: RequestTree) throws(ServiceError) -> Int {
-        let limit = tree.integer("Limit") ?? self.pageMax
+    static func parsePageLimit(_ tree: ValidatedRequestJSON) throws(ServiceError) -> Int {
+        let limit = tree.integer(named: "Limit") ?? self.pageMax
         guard limit <= self.pageMax else {
-            throw .invalid(
+            throw .invalidParameter(
                 "Limit cannot be greater than the maximum allowed size: \(self.pageMax)"
             )
         }
@@ -23,7 +23,7 @@ enum StreamIdentifiers {
     // MARK: Numbers
 
     /// Formats a sequence number as 21 digits, so that string order matches numeric order.
-    static func formatSequence(_ position: UInt64) -> String { "1" + self.padded(position, 20) }
+    static func formatSequence(_ position: UInt64) -> String { "1" + self.zeroPadded(position, width: 20) }
 
     static func parseSequence(_ text: String) -> UInt64? {
         guard text.utf8.count == 21, text.utf8.first == UInt8(ascii: "1"),
@@ -32,7 +32,7 @@ enum StreamIdentifiers {
         return UInt64(text.dropFirst())
     }
 
-    private static func padded(_ number: UInt64, _ width: Int) -> String {
+    private static func zeroPadded(_ number: UInt64, width: Int) -> String {
         let text = String(number)
         return String(repeating: "0", count: max(0, width - text.utf8.count)) + text
     }
@@ -43,7 +43,7 @@ enum StreamIdentifiers {
     static func formatShard(_ name: ShardName) -> String {
         let partition = String(name.partition, radix: 16)
         let zeros = String(repeating: "0", count: 8 - partition.utf8.count)
-        return "shardId-\(self.padded(name.openedAt, 20))-\(zeros)\(partition)"
+        return "shardId-\(self.zeroPadded(name.openedAt, width: 20))-\(zeros)\(partition)"
     }
 
     static func parseShard(_ text: String) -> ShardName? {
@@ -60,13 +60,13 @@ enum StreamIdentifiers {
     /// Encodes an iterator as `STREAM-ARN|1|POSITION`, or as the position alone.
     static func formatIterator(_ iterator: ShardIterator) -> String {
         var writer = ByteWriter(reserving: 48)
-        writer.u8(iterator.region)
-        writer.u64(iterator.partition)
-        writer.u64(iterator.shard)
-        writer.u64(iterator.position)
-        writer.u64(iterator.since.nanoseconds)
-        writer.u64(iterator.issuedAt.nanoseconds)
-        writer.u32(CRC32.checksum(writer.bytes))
+        writer.writeU8(iterator.region)
+        writer.writeU64(iterator.partition)
+        writer.writeU64(iterator.shard)
+        writer.writeU64(iterator.position)
+        writer.writeU64(iterator.since.nanoseconds)
+        writer.writeU64(iterator.issuedAt.nanoseconds)
+        writer.writeU32(CRC32.checksum(writer.bytes))
         let position = String(decoding: Base64.encoded(writer.bytes), as: UTF8.self)
         return iterator.stream.map { "\($0)|1|\(position)" } ?? position
     }
@@ -88,15 +88,15 @@ enum StreamIdentifiers {
         var reader = ByteReader(bytes)
         do throws(DecodingError) {
             let iterator = ShardIterator(
-                region: try reader.u8(),
-                partition: try reader.u64(),
-                shard: try reader.u64(),
-                position: try reader.u64(),
-                since: WallTime(nanoseconds: try reader.u64()),
-                issuedAt: WallTime(nanoseconds: try reader.u64()),
+                region: try reader.readU8(),
+                partition: try reader.readU64(),
+                shard: try reader.readU64(),
+                position: try reader.readU64(),
+                since: WallTime(nanoseconds: try reader.readU64()),
+                issuedAt: WallTime(nanoseconds: try reader.readU64()),
                 stream: stream
             )
-            if try reader.u32() == CRC32.checksum(Array(bytes.dropLast(4))) { return iterator }
+            if try reader.readU32() == CRC32.checksum(Array(bytes.dropLast(4))) { return iterator }
         } catch {}
         throw invalid
     }
@@ -107,8 +107,8 @@ extension DynamoResourceARN {
     init(stream arn: String) throws(ServiceError) {
         try self.init(arn: arn)
         guard self.streamLabel != nil, self.partition == "aws" else {
-            throw .invalid("Invalid StreamArn: \(arn)")
+            throw .invalidParameter("Invalid StreamArn: \(arn)")
         }
-        guard self.account == OwnAccount.id else { throw .otherAccount }
+        guard self.account == EmulatedAccount.id else { throw .otherAccount }
     }
 }

@@ -15,8 +15,8 @@ enum TableARNError: String {
     ///
     /// A nil region matches every ARN: the node that forwarded the request has checked it.
     init?(_ text: String, in region: String?) {
-        guard RequestedTable.isARN(text) else { return nil }
-        let parts = Self.fields(of: text)
+        guard TableNameParser.isARN(text) else { return nil }
+        let parts = Self.splitARN(text)
         let path = parts[parts.count - 1].utf8
             .split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
             .map { String(decoding: $0, as: UTF8.self) }
@@ -24,7 +24,7 @@ enum TableARNError: String {
             self = .format
         } else if path[0] != "table" {
             self = .resourceType
-        } else if path.count > 2 || !RequestedTable.isValidName(path[1]) {
+        } else if path.count > 2 || !TableNameParser.isValidName(path[1]) {
             self = .format
         } else if parts[1] != "aws" {
             self = .partition
@@ -32,7 +32,7 @@ enum TableARNError: String {
             self = .service
         } else if parts[3] != region ?? parts[3] {
             self = .region
-        } else if parts[4] != OwnAccount.id {
+        } else if parts[4] != EmulatedAccount.id {
             let isID = parts[4].utf8.count == 12 && parts[4].utf8.allSatisfy { 0x30...0x39 ~= $0 }
             self = isID ? .otherAccount : .accountFormat
         } else {
@@ -41,7 +41,7 @@ enum TableARNError: String {
     }
 
     /// Splits an ARN into at most six fields.
-    static func fields(of arn: String) -> [String] {
+    static func splitARN(_ arn: String) -> [String] {
         arn.utf8.split(separator: UInt8(ascii: ":"), maxSplits: 5, omittingEmptySubsequences: false)
             .map { String(decoding: $0, as: UTF8.self) }
     }
@@ -62,23 +62,23 @@ enum TableARNError: String {
         .singleViolation("\(self.constraint) in '\(arn)'")
     }
 
-    /// The error that reports the ARN as the value of `TableName`.
+    /// The error that reports the ARN as the value of `InternedTable`.
     fileprivate func tableNameError(_ arn: String) -> ServiceError {
         .singleViolation("Value '\(arn)' at 'tableName' failed to satisfy constraint: \(self.constraint)")
     }
 }
 
 /// Each family of operations reports an invalid table ARN in its own words.
-extension RequestedTable {
-    /// Checks the `TableName` of a control plane operation, which looks at the account first.
+extension TableNameParser {
+    /// Checks the `InternedTable` of a control plane operation, which looks at the account first.
     static func checkARN(_ text: String, in region: String?) throws(ServiceError) {
         guard let error = TableARNError(text, in: region) else { return }
-        let parts = TableARNError.fields(of: text)
-        guard parts.count < 6 || parts[4] == OwnAccount.id else { throw .otherAccount }
+        let parts = TableARNError.splitARN(text)
+        guard parts.count < 6 || parts[4] == EmulatedAccount.id else { throw .otherAccount }
         throw error == .format ? error.tableNameError(text) : error.errorQuotingARN(text)
     }
 
-    /// Checks the `TableName` of an operation on items.
+    /// Checks the `InternedTable` of an operation on items.
     static func checkItemARN(_ text: String, in region: String?) throws(ServiceError) {
         guard let error = TableARNError(text, in: region) else { return }
         switch error {

@@ -25,20 +25,20 @@ struct TableSettingsParameters {
     let billingMode: BillingMode?
     let capacity: CapacityParameters
     let isDeletionProtected: Bool?
-    let stream: RequestTree?
-    let encryption: RequestTree?
+    let stream: ValidatedRequestJSON?
+    let encryption: ValidatedRequestJSON?
     private let tableClassName: String?
 
-    init(_ tree: RequestTree) {
-        self.billingMode = tree.choice("BillingMode", of: APIEnums.billingMode)
+    init(_ tree: ValidatedRequestJSON) {
+        self.billingMode = tree.enumValue(named: "BillingMode", of: APIEnums.billingMode)
         self.capacity = CapacityParameters(tree)
-        self.isDeletionProtected = tree.bool("DeletionProtectionEnabled")
-        self.stream = tree.structure("StreamSpecification")
-        self.encryption = tree.structure("SSESpecification")
-        self.tableClassName = tree.string("TableClass")
+        self.isDeletionProtected = tree.bool(named: "DeletionProtectionEnabled")
+        self.stream = tree.structure(named: "StreamSpecification")
+        self.encryption = tree.structure(named: "SSESpecification")
+        self.tableClassName = tree.string(named: "TableClass")
     }
 
-    func tableClass() throws(ServiceError) -> TableClass? {
+    func validatedTableClass() throws(ServiceError) -> TableClass? {
         guard let name = self.tableClassName else { return nil }
         if let choice = APIEnums.tableClass[name] { return choice }
         throw .validation(
@@ -50,9 +50,9 @@ struct TableSettingsParameters {
     /// Validates `SSESpecification`; if `Enabled` is absent, specifying a type enables encryption.
     func checkedEncryption() throws(ServiceError) -> Encryption? {
         guard let tree = self.encryption else { return nil }
-        let type = tree.string("SSEType")
-        let key = tree.string("KMSMasterKeyId")
-        let isEnabled = tree.bool("Enabled") ?? (type != nil)
+        let type = tree.string(named: "SSEType")
+        let key = tree.string(named: "KMSMasterKeyId")
+        let isEnabled = tree.bool(named: "Enabled") ?? (type != nil)
         let problem: String? =
             if !isEnabled, type != nil {
                 "SSEType can not be specified if Enabled is false"
@@ -63,21 +63,21 @@ struct TableSettingsParameters {
             } else if key != nil, type == nil {
                 "SSEType KMS is required if KMSMasterKeyId is specified"
             } else { nil }
-        if let problem { throw .invalid(problem) }
+        if let problem { throw .invalidParameter(problem) }
         return Encryption(isEnabled: isEnabled, key: key)
     }
 
     /// The stream of a new table.
-    func newStream() throws(ServiceError) -> StreamView? {
+    func validatedStreamView() throws(ServiceError) -> StreamView? {
         guard let stream = self.stream else { return nil }
-        let view = stream.choice("StreamViewType", of: APIEnums.streamView)
-        switch (stream.bool("StreamEnabled") ?? false, view) {
+        let view = stream.enumValue(named: "StreamViewType", of: APIEnums.streamView)
+        switch (stream.bool(named: "StreamEnabled") ?? false, view) {
         case (true, nil):
-            throw .invalid(
+            throw .invalidParameter(
                 "Table is being created with a stream enabled, UpdateViewType is required"
             )
         case (false, _?):
-            throw .invalid(
+            throw .invalidParameter(
                 "Table is being created with a stream disabled, UpdateViewType should not be "
                     + "specified"
             )
@@ -86,16 +86,16 @@ struct TableSettingsParameters {
     }
 
     /// Returns the requested change to an existing table's stream.
-    func streamUpdate() throws(ServiceError) -> StreamUpdate? {
+    func validatedStreamUpdate() throws(ServiceError) -> StreamUpdate? {
         guard let stream = self.stream else { return nil }
-        let view = stream.choice("StreamViewType", of: APIEnums.streamView)
-        switch (stream.bool("StreamEnabled") ?? false, view) {
+        let view = stream.enumValue(named: "StreamViewType", of: APIEnums.streamView)
+        switch (stream.bool(named: "StreamEnabled") ?? false, view) {
         case (false, nil): return .disable
         case (true, let view?): return .enable(view)
         case (true, nil):
-            throw .invalid("If stream is being enabled then UpdateViewType is required")
+            throw .invalidParameter("If stream is being enabled then UpdateViewType is required")
         case (false, _?):
-            throw .invalid("If stream is being disabled, then UpdateViewType must not be specified")
+            throw .invalidParameter("If stream is being disabled, then UpdateViewType must not be specified")
         }
     }
 }

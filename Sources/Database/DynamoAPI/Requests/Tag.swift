@@ -11,11 +11,11 @@ public struct Tag: Equatable, Sendable {
 
 extension Tag {
     /// Reads `Tags`, rejecting invalid keys, invalid values and duplicate keys.
-    static func parseAll(_ tree: RequestTree) throws(ServiceError) -> [Tag] {
+    static func parseAll(_ tree: ValidatedRequestJSON) throws(ServiceError) -> [Tag] {
         var tags: [Tag] = []
-        for tree in tree.structures("Tags") ?? [] {
-            let key = try self.checkedKey(tree.string("Key"))
-            let value = tree.string("Value")
+        for tree in tree.structures(named: "Tags") ?? [] {
+            let key = try self.checkedKey(tree.string(named: "Key"))
+            let value = tree.string(named: "Value")
             guard let value, self.isValidText(value, upTo: 256) else {
                 throw .validation("The Tag Value provided is invalid, Value: \(value ?? "null")")
             }

@@ -8,7 +8,7 @@ enum TextPattern: String, Sendable {
     case delimiter = #"[,;:|\t ]"#
     case header = #"[\x20-\x21\x23-\x2B\x2D-\x7E]*"#
 
-    /// The patterns by their type names in ``SharedShapes``.
+    /// The patterns by their type names in ``APIShapeDefinitions``.
     static let named: [Substring: TextPattern] = [
         "bucket": .bucket, "account": .account, "token": .token, "page": .page,
         "delimiter": .delimiter, "header": .header,
@@ -18,9 +18,9 @@ enum TextPattern: String, Sendable {
         let bytes = text.utf8
         func consistsOf(_ alphabet: String) -> Bool { bytes.allSatisfy(alphabet.utf8.contains) }
         switch self {
-        case .name: return RequestedTable.hasValidCharacters(text)
+        case .name: return TableNameParser.hasValidCharacters(text)
         case .bucket:
-            return bytes.count >= 2 && RequestedTable.hasValidCharacters(text)
+            return bytes.count >= 2 && TableNameParser.hasValidCharacters(text)
                 && !"_.-".utf8.contains { $0 == bytes.first || $0 == bytes.last }
         case .account: return bytes.count == 12 && consistsOf("0123456789")
         case .token: return !bytes.isEmpty && !bytes.contains(UInt8(ascii: "$"))

@@ -51,8 +51,8 @@ struct TransactionAction {
     let parameters: ItemParameters
 
     /// Returns a member's path in error messages.
-    private func path(_ member: ItemParameter) -> String {
-        let names = ["\(self.kind.name)", "\(member.name)"].map(ConstraintValidator.path)
+    private func errorPath(of member: ItemParameter) -> String {
+        let names = ["\(self.kind.name)", "\(member.name)"].map(ConstraintValidator.memberPath)
         return "transactItems.\(self.position).member.\(names[0]).\(names[1])"
     }
 
@@ -62,29 +62,29 @@ struct TransactionAction {
         var isComplete = true
         for member in self.kind.checkedMembers {
             if member == .returnValuesOnConditionCheckFailure {
-                _ = self.returnsItem(&constraints)
+                _ = self.returnsItemOnFailure(&constraints)
             } else if !self.parameters.present.contains(member) {
-                constraints.checkNotNull(false, at: self.path(member))
+                constraints.checkNotNull(false, at: self.errorPath(of: member))
                 isComplete = false
             }
         }
         return isComplete
     }
 
-    private func returnsItem(_ constraints: inout ConstraintValidator) -> Bool {
-        constraints.choice(
+    private func returnsItemOnFailure(_ constraints: inout ConstraintValidator) -> Bool {
+        constraints.parseEnum(
             self.parameters.onConditionFailure,
             of: APIEnums.onConditionFailure,
-            at: self.path(.returnValuesOnConditionCheckFailure)
+            at: self.errorPath(of: .returnValuesOnConditionCheckFailure)
         ) ?? false
     }
 
     func checkTable(in region: String?, _ constraints: inout ConstraintValidator) {
         let text = self.parameters.table ?? ""
         if let error = TableARNError(text, in: region) {
-            constraints.addViolation(text, at: self.path(.tableName), error.constraint)
+            constraints.addViolation(text, at: self.errorPath(of: .tableName), error.constraint)
         } else {
-            constraints.checkName(RequestedTable.name(text), at: self.path(.tableName))
+            constraints.checkName(TableNameParser.tableName(from: text), at: self.errorPath(of: .tableName))
         }
     }
 }
@@ -92,13 +92,13 @@ struct TransactionAction {
 // MARK: Values and expressions
 
 extension TransactionAction {
-    private var table: String { RequestedTable.name(self.parameters.table ?? "") }
+    private var table: String { TableNameParser.tableName(from: self.parameters.table ?? "") }
 
     /// Returns the validated write and its contribution to the transaction's size.
     func validatedWrite() throws(ServiceError) -> (ItemWrite, bytes: Int) {
-        let item = try self.attributes()
+        let item = try self.validatedItemOrKey()
         var constraints = ConstraintValidator()
-        let returnsItem = self.returnsItem(&constraints)
+        let returnsItem = self.returnsItemOnFailure(&constraints)
         try constraints.throwIfViolated()
         if self.kind == .put, item.isTooLarge { throw .itemTooLarge }
         let bytes = try self.checkExpressions()
@@ -121,7 +121,7 @@ extension TransactionAction {
     }
 
     func validatedGet() throws(ServiceError) -> TransactGet {
-        var get = TransactGet(table: self.table, key: try self.attributes())
+        var get = TransactGet(table: self.table, key: try self.validatedItemOrKey())
         _ = try self.checkExpressions()
         get.projection = self.parameters.projection
         get.bindings = self.bindings
@@ -132,11 +132,11 @@ extension TransactionAction {
     ///
     /// Its errors take precedence over those in expression values, except for excessive nesting,
     /// which DynamoDB checks later.
-    private func attributes() throws(ServiceError) -> Item {
+    private func validatedItemOrKey() throws(ServiceError) -> Item {
         let problem = self.parameters.itemProblem ?? self.parameters.keyProblem
-        if let problem, problem.layer != .nesting { throw problem.error(.uncounted) }
-        try self.parameters.checkValues()
-        if let problem { throw problem.error(.uncounted) }
+        if let problem, problem.layer != .nesting { throw problem.makeError(.uncounted) }
+        try self.parameters.checkExpressionValues()
+        if let problem { throw problem.makeError(.uncounted) }
         return self.parameters.item ?? self.parameters.key ?? Item()
     }
 
@@ -156,7 +156,7 @@ extension TransactionAction {
     private func checkExpressions() throws(ServiceError) -> Int {
         guard self.hasExpressions else { return 0 }
         do throws(ExpressionError) {
-            var names = try Substitutions(self.parameters.bindings)
+            var names = try ExpressionPlaceholders(self.parameters.bindings)
             var bytes = 0
             var update: UpdateExpression?
             if let text = self.parameters.update {

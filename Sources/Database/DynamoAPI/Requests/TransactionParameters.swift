@@ -19,7 +19,7 @@ struct TransactionParameters {
     /// The actions of the first 100 elements, in request order.
     private(set) var actions: [TransactionAction] = []
     private(set) var token: String?
-    private var options: ReturnOptions
+    private var options: ReturnMetricsOptions
     /// The number of elements in `TransactItems`, or nil if it is absent.
     private var count: Int?
     /// The missing required members, and the other violations that DynamoDB reports with them.
@@ -37,10 +37,10 @@ struct TransactionParameters {
         self.kinds = kinds
         self.region = reader.region
         let isWrite = kinds != [.get]
-        self.options = ReturnOptions(isWrite: isWrite)
+        self.options = ReturnMetricsOptions(isWrite: isWrite)
         try reader.beginObject(.valueStructure(shape))
         while let name = try reader.nextMember() {
-            if reader.json.isText(name, "TransactItems") {
+            if reader.json.stringEquals(name, "TransactItems") {
                 guard self.count == nil else { throw reader.duplicateMemberError() }
                 var count = 0
                 try reader.beginArray(.list)
@@ -49,13 +49,13 @@ struct TransactionParameters {
                     try self.readElement(&reader, at: count)
                 }
                 self.count = count
-            } else if isWrite, reader.json.isText(name, "ClientRequestToken") {
-                self.token = try reader.string()
+            } else if isWrite, reader.json.stringEquals(name, "ClientRequestToken") {
+                self.token = try reader.readString()
             } else {
-                try self.options.read(name, &reader)
+                try self.options.readOrSkipMember(name, &reader)
             }
         }
-        try reader.finish()
+        try reader.expectEnd()
     }
 
     private mutating func readElement(
@@ -63,22 +63,22 @@ struct TransactionParameters {
         at position: Int
     ) throws(ServiceError) {
         // Skip further elements, because the request will be rejected for its length anyway.
-        guard position <= Self.actionsMax else { return try reader.skip() }
-        guard try reader.isPresent() else {
+        guard position <= Self.actionsMax else { return try reader.skipValue() }
+        guard try reader.hasNonNullValue() else {
             self.isIncomplete = true
             return
         }
         var seen: UInt8 = 0
-        if try reader.kind() == .array {
+        if try reader.peekKind() == .array {
             // DynamoDB treats an empty array as an empty structure.
             try reader.beginArray(.list)
             guard try !reader.nextElement() else { throw ServiceError(.serialization, "") }
         } else {
             try reader.beginObject(.valueStructure("TransactWriteItem"))
             while let name = try reader.nextMember() {
-                guard let kind = self.kinds.first(where: { reader.json.isText(name, $0.name) })
+                guard let kind = self.kinds.first(where: { reader.json.stringEquals(name, $0.name) })
                 else {
-                    try reader.skip()
+                    try reader.skipValue()
                     continue
                 }
                 guard seen & kind.bit == 0 else { throw reader.duplicateMemberError() }
@@ -117,8 +117,8 @@ struct TransactionParameters {
 
 extension TransactionParameters {
     /// Validates everything except values and expressions, throwing at the first stage that fails.
-    func check() throws(ServiceError) -> (ReturnConsumedCapacity, tellsSizes: Bool) {
-        try self.checkPresence()
+    func checkConstraints() throws(ServiceError) -> (ReturnConsumedCapacity, tellsSizes: Bool) {
+        try self.checkRequiredMembers()
         try self.checkLengths()
         var constraints = ConstraintValidator()
         if self.hasElementWithoutAction {
@@ -130,7 +130,7 @@ extension TransactionParameters {
         } else {
             for action in self.actions { action.checkTable(in: self.region, &constraints) }
         }
-        let options = self.options.check(&constraints)
+        let options = self.options.validatedOptions(&constraints)
         try constraints.throwIfViolated()
         guard !self.hasElementWithSeveral else {
             throw .validation("TransactItems can only contain one of Check, Put, Update or Delete")
@@ -139,14 +139,14 @@ extension TransactionParameters {
     }
 
     /// Rejects missing members, along with the extra violations that DynamoDB then reports.
-    private func checkPresence() throws(ServiceError) {
+    private func checkRequiredMembers() throws(ServiceError) {
         guard self.isIncomplete || self.count == nil else { return }
         var constraints = self.missing
         constraints.checkNotNull(self.count != nil, at: "transactItems")
         if let token {
             constraints.checkLength(of: token, in: Self.tokenLength, at: "clientRequestToken")
         }
-        _ = self.options.check(&constraints)
+        _ = self.options.validatedOptions(&constraints)
         try constraints.throwIfViolated()
         throw .validation("TransactItems can't be null")
     }

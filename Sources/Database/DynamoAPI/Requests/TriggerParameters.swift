@@ -24,16 +24,16 @@ enum TriggerParameters {
     ]
 
     /// Rejects the members that would have no effect, unless they are empty, which removes them.
-    private static func rejectUnsupported(_ tree: RequestTree) throws(ServiceError) {
-        for name in self.foreignMembers where tree.json(name)?.hasContent == true {
+    private static func rejectUnsupported(_ tree: ValidatedRequestJSON) throws(ServiceError) {
+        for name in self.foreignMembers where tree.rawJSON(named: name)?.hasContent == true {
             throw .invalidTrigger("\(name) is not supported for a DynamoDB stream; remove it")
         }
-        if tree.structure("DestinationConfig")?.json("OnSuccess")?.hasContent == true {
+        if tree.structure(named: "DestinationConfig")?.rawJSON(named: "OnSuccess")?.hasContent == true {
             throw .invalidTrigger("OnSuccess is not supported for a mapping; use only OnFailure")
         }
     }
 
-    private static func destination(_ text: String) throws(ServiceError) -> String? {
+    private static func parseFailureDestination(_ text: String) throws(ServiceError) -> String? {
         guard !text.isEmpty else { return nil }
         if FailureDestination(arn: text) != nil { return text }
         guard text.hasPrefix("arn:"), !text.split(separator: ":").contains("function") else {
@@ -45,17 +45,17 @@ enum TriggerParameters {
         )
     }
 
-    static func id(_ tree: RequestTree) throws(ServiceError) -> ResourceID {
-        guard let id = ResourceID(text: tree.string("UUID") ?? "") else { throw .noTrigger }
+    static func parseMappingID(_ tree: ValidatedRequestJSON) throws(ServiceError) -> ResourceID {
+        guard let id = ResourceID(text: tree.string(named: "UUID") ?? "") else { throw .noTrigger }
         return id
     }
 
-    static func changes(_ tree: RequestTree) throws(ServiceError) -> [TriggerChange] {
+    static func parseChanges(_ tree: ValidatedRequestJSON) throws(ServiceError) -> [TriggerChange] {
         try self.rejectUnsupported(tree)
         var changes: [TriggerChange] = []
-        if let name = tree.string("FunctionName") {
+        if let name = tree.string(named: "FunctionName") {
             changes.append(.function(try FunctionName.validated(name)))
-            if let text = FunctionName.qualified(name) { changes.append(.qualifiedFunction(text)) }
+            if let text = FunctionName.qualifiedName(name) { changes.append(.qualifiedFunction(text)) }
         }
         let numbers: [(String, (Int) -> TriggerChange)] = [
             ("BatchSize", { .batchSize($0) }),
@@ -66,33 +66,33 @@ enum TriggerParameters {
             ("TumblingWindowInSeconds", { .tumblingWindow($0) }),
         ]
         for (name, change) in numbers {
-            if let number = tree.integer(name) { changes.append(change(number)) }
+            if let number = tree.integer(named: name) { changes.append(change(number)) }
         }
-        if let isEnabled = tree.bool("Enabled") { changes.append(.isEnabled(isEnabled)) }
-        if let bisects = tree.bool("BisectBatchOnFunctionError") {
+        if let isEnabled = tree.bool(named: "Enabled") { changes.append(.isEnabled(isEnabled)) }
+        if let bisects = tree.bool(named: "BisectBatchOnFunctionError") {
             changes.append(.bisects(bisects))
         }
-        if let types = tree.strings("FunctionResponseTypes") {
+        if let types = tree.strings(named: "FunctionResponseTypes") {
             let known = "ReportBatchItemFailures"
             guard types.allSatisfy({ $0 == known }) else {
                 throw .invalidTrigger("FunctionResponseTypes may name \(known) alone")
             }
             changes.append(.reportsFailures(!types.isEmpty))
         }
-        if let destination = tree.structure("DestinationConfig") {
-            let name = destination.structure("OnFailure")?.string("Destination") ?? ""
-            changes.append(.onFailure(try self.destination(name)))
+        if let destination = tree.structure(named: "DestinationConfig") {
+            let name = destination.structure(named: "OnFailure")?.string(named: "Destination") ?? ""
+            changes.append(.onFailure(try self.parseFailureDestination(name)))
         }
-        if let arn = tree.string("KMSKeyArn") {
+        if let arn = tree.string(named: "KMSKeyArn") {
             changes.append(.filterKey(arn.isEmpty ? nil : arn))
         }
-        if let config = tree.structure("MetricsConfig") {
-            changes.append(.metrics(config.strings("Metrics") ?? []))
+        if let config = tree.structure(named: "MetricsConfig") {
+            changes.append(.metrics(config.strings(named: "Metrics") ?? []))
         }
-        if let criteria = tree.structure("FilterCriteria") {
+        if let criteria = tree.structure(named: "FilterCriteria") {
             var filters: [EventPattern] = []
-            for filter in criteria.structures("Filters") ?? [] {
-                filters.append(try EventPattern(parsing: filter.string("Pattern") ?? ""))
+            for filter in criteria.structures(named: "Filters") ?? [] {
+                filters.append(try EventPattern(parsing: filter.string(named: "Pattern") ?? ""))
             }
             changes.append(.filters(filters))
         }
@@ -113,10 +113,10 @@ enum FunctionName {
             return text
         }
         // A name, a part of an ARN or all of it, perhaps with an alias.
-        let (parts, index) = self.split(text)
+        let (parts, index) = self.splitAtColons(text)
         // Text such as localhost:9000 is an address without its scheme, not a function's version.
         let isName = index > 0 || parts.count == 1 || parts.count == 2 && parts[0] != "localhost"
-        guard isName, PlainName.isValid(parts[index]) else {
+        guard isName, NameValidator.isValid(parts[index]) else {
             throw .invalidTrigger(
                 "\(text) is not a valid function: a name has up to 64 letters, digits, - and _, "
                     + "and an address begins with http://"
@@ -126,30 +126,30 @@ enum FunctionName {
     }
 
     /// Returns the form that `FunctionArn` must echo, or nil if the plain name suffices.
-    static func qualified(_ text: String) -> String? {
+    static func qualifiedName(_ text: String) -> String? {
         guard !text.contains("://") else { return nil }
         if text.hasPrefix("arn:") { return text }
-        let (parts, index) = self.split(text)
-        return self.qualifier(text).map { "\(parts[index]):\($0)" }
+        let (parts, index) = self.splitAtColons(text)
+        return self.parseQualifier(text).map { "\(parts[index]):\($0)" }
     }
 
     /// Returns the alias or version that follows the name.
-    static func qualifier(_ text: String) -> String? {
-        let (parts, index) = self.split(text)
+    static func parseQualifier(_ text: String) -> String? {
+        let (parts, index) = self.splitAtColons(text)
         return parts.dropFirst(index + 1).first
     }
 
     /// Splits a text at its colons, and finds the position of the name.
-    private static func split(_ text: String) -> (parts: [String], place: Int) {
+    private static func splitAtColons(_ text: String) -> (parts: [String], place: Int) {
         let parts = text.split(separator: ":", omittingEmptySubsequences: false).map(String.init)
         return (parts, parts.dropLast().firstIndex(of: "function").map { $0 + 1 } ?? 0)
     }
 }
 
-extension RequestTree {
+extension ValidatedRequestJSON {
     /// Returns a member whose shape is a map, or is not checked.
-    func json(_ name: String) -> JSONValue? {
-        self.structure(name).flatMap { try? JSONValue(parsing: $0.text) }
+    func rawJSON(named name: String) -> JSONValue? {
+        self.structure(named: name).flatMap { try? JSONValue(parsing: $0.text) }
     }
 }
 

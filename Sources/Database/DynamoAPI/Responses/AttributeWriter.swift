@@ -5,121 +5,121 @@ import Primitives
 /// Writes packed items as DynamoDB's JSON.
 extension JSONWriter {
     /// `{"name": {"S": "text"}, …}`.
-    public mutating func item(_ item: Item) {
+    public mutating func writeItem(_ item: Item) {
         self.appendCommaIfNeeded()
         item.bytes.withUnsafeBytes { bytes in
-            var walker = TrustedPackedReader(bytes)
-            self.entries(&walker)
+            var walker = UncheckedPackedValueReader(bytes)
+            self.writePackedEntries(&walker)
         }
     }
 
     public mutating func member(_ name: StaticString, _ item: Item) {
-        self.name(name)
-        self.item(item)
+        self.writeName(name)
+        self.writeItem(item)
     }
 
     /// Writes an item as DynamoDB does for Kinesis, with Base64 applied twice to binary values.
     mutating func kinesisMember(_ name: StaticString, _ item: Item) {
-        self.name(name)
+        self.writeName(name)
         self.appendCommaIfNeeded()
         item.bytes.withUnsafeBytes { bytes in
-            var walker = TrustedPackedReader(bytes)
+            var walker = UncheckedPackedValueReader(bytes)
             walker.encodesBinariesTwice = true
-            self.entries(&walker)
+            self.writePackedEntries(&walker)
         }
     }
 
     /// `{"S": "text"}`.
-    public mutating func value(_ value: PackedValue) {
+    public mutating func writeAttributeValue(_ value: PackedValue) {
         self.appendCommaIfNeeded()
         value.bytes.withUnsafeBytes { bytes in
-            var walker = TrustedPackedReader(UnsafeRawBufferPointer(rebasing: bytes[value.range]))
-            self.attribute(&walker)
+            var walker = UncheckedPackedValueReader(UnsafeRawBufferPointer(rebasing: bytes[value.range]))
+            self.writePackedValue(&walker)
         }
     }
 
     /// Appends the entries of a map or item in braces.
     ///
     /// Appending punctuation in runs accounts for most of the encoder's speed.
-    private mutating func entries(_ walker: inout TrustedPackedReader) {
-        let count = walker.varint()
-        self.literal("{")
+    private mutating func writePackedEntries(_ walker: inout UncheckedPackedValueReader) {
+        let count = walker.readVarint()
+        self.writeLiteral("{")
         for index in 0..<count {
-            self.literal(index == 0 ? "\"" : ",\"")
-            self.escaped(walker.block())
-            self.literal("\":")
-            self.attribute(&walker)
+            self.writeLiteral(index == 0 ? "\"" : ",\"")
+            self.writeEscaped(walker.readLengthPrefixed())
+            self.writeLiteral("\":")
+            self.writePackedValue(&walker)
         }
-        self.literal("}")
+        self.writeLiteral("}")
     }
 
-    private mutating func attribute(_ walker: inout TrustedPackedReader) {
-        switch walker.tag() {
-        case .null: self.literal("{\"NULL\":true}")
-        case .isFalse: self.literal("{\"BOOL\":false}")
-        case .isTrue: self.literal("{\"BOOL\":true}")
+    private mutating func writePackedValue(_ walker: inout UncheckedPackedValueReader) {
+        switch walker.readTag() {
+        case .null: self.writeLiteral("{\"NULL\":true}")
+        case .isFalse: self.writeLiteral("{\"BOOL\":false}")
+        case .isTrue: self.writeLiteral("{\"BOOL\":true}")
         case .number:
-            self.literal("{\"N\":\"")
-            self.decimal(walker.number())
-            self.literal("\"}")
+            self.writeLiteral("{\"N\":\"")
+            self.writePackedNumber(walker.readNumberBytes())
+            self.writeLiteral("\"}")
         case .string:
-            self.literal("{\"S\":\"")
-            self.escaped(walker.block())
-            self.literal("\"}")
+            self.writeLiteral("{\"S\":\"")
+            self.writeEscaped(walker.readLengthPrefixed())
+            self.writeLiteral("\"}")
         case .binary:
-            self.literal("{\"B\":\"")
-            self.binary(walker.block(), twice: walker.encodesBinariesTwice)
-            self.literal("\"}")
+            self.writeLiteral("{\"B\":\"")
+            self.binary(walker.readLengthPrefixed(), twice: walker.encodesBinariesTwice)
+            self.writeLiteral("\"}")
         case .list:
-            self.literal("{\"L\":[")
+            self.writeLiteral("{\"L\":[")
             walker.skipLength()
-            for index in 0..<walker.varint() {
-                if index > 0 { self.literal(",") }
-                self.attribute(&walker)
+            for index in 0..<walker.readVarint() {
+                if index > 0 { self.writeLiteral(",") }
+                self.writePackedValue(&walker)
             }
-            self.literal("]}")
+            self.writeLiteral("]}")
         case .map:
-            self.literal("{\"M\":")
+            self.writeLiteral("{\"M\":")
             walker.skipLength()
-            self.entries(&walker)
-            self.literal("}")
+            self.writePackedEntries(&walker)
+            self.writeLiteral("}")
         case .stringSet:
-            self.literal("{\"SS\":[")
-            self.members(&walker) { writer, member in writer.escaped(member) }
+            self.writeLiteral("{\"SS\":[")
+            self.writeSetMembers(&walker) { writer, member in writer.writeEscaped(member) }
         case .numberSet:
-            self.literal("{\"NS\":[")
-            self.members(&walker) { writer, member in writer.decimal(member) }
+            self.writeLiteral("{\"NS\":[")
+            self.writeSetMembers(&walker) { writer, member in writer.writePackedNumber(member) }
         case .binarySet:
-            self.literal("{\"BS\":[")
+            self.writeLiteral("{\"BS\":[")
             let twice = walker.encodesBinariesTwice
-            self.members(&walker) { writer, member in writer.binary(member, twice: twice) }
+            self.writeSetMembers(&walker) { writer, member in writer.binary(member, twice: twice) }
         }
     }
 
     @inline(never)
     private mutating func binary(_ bytes: UnsafeRawBufferPointer, twice: Bool) {
-        guard twice else { return self.base64(bytes) }
-        self.verbatim(Base64.encoded(Base64.encoded(Array(bytes))))
+        guard twice else { return self.writeBase64(bytes) }
+        self.writeRawBytes(Base64.encoded(Base64.encoded(Array(bytes))))
     }
 
-    private mutating func members(
-        _ walker: inout TrustedPackedReader,
+    private mutating func writeSetMembers(
+        _ walker: inout UncheckedPackedValueReader,
         _ write: (inout JSONWriter, UnsafeRawBufferPointer) -> Void
     ) {
         walker.skipLength()
-        for index in 0..<walker.varint() {
-            self.literal(index == 0 ? "\"" : ",\"")
-            write(&self, walker.block())
-            self.literal("\"")
+        for index in 0..<walker.readVarint() {
+            self.writeLiteral(index == 0 ? "\"" : ",\"")
+            write(&self, walker.readLengthPrefixed())
+            self.writeLiteral("\"")
         }
-        self.literal("]}")
+        self.writeLiteral("]}")
     }
 
     /// A packed number's decimal text.
-    private mutating func decimal(_ packed: UnsafeRawBufferPointer) {
+    private mutating func writePackedNumber(_ packed: UnsafeRawBufferPointer) {
         do throws(NumberError) {
             let number = try DecimalNumber(packed: packed)
-            self.literal { number.appendText(to: &$0) }
+            self.writeLiteral { number.appendText(to: &$0) }
         } catch {
             preconditionFailure("a stored number is no number: \(error)")
         }
@@ -128,7 +128,7 @@ extension JSONWriter {
 
 /// Reads valid bytes in the `PackedValue` format sequentially, and traps on an out-of-bounds
 /// length.
-private struct TrustedPackedReader {
+private struct UncheckedPackedValueReader {
     /// The tags of the packed form.
     enum Tag: UInt8 {
         case null, isFalse, isTrue, number, string, binary, list, map, stringSet, numberSet
@@ -142,24 +142,24 @@ private struct TrustedPackedReader {
 
     init(_ bytes: UnsafeRawBufferPointer) { self.bytes = bytes }
 
-    mutating func tag() -> Tag {
-        guard let tag = Tag(rawValue: self.byte()) else { preconditionFailure("no packed value") }
+    mutating func readTag() -> Tag {
+        guard let tag = Tag(rawValue: self.readByte()) else { preconditionFailure("no packed value") }
         return tag
     }
 
     @inline(__always)
-    private mutating func byte() -> UInt8 {
+    private mutating func readByte() -> UInt8 {
         precondition(self.offset < self.bytes.count)
         defer { self.offset += 1 }
         return self.bytes[self.offset]
     }
 
     @inline(__always)
-    mutating func varint() -> Int {
+    mutating func readVarint() -> Int {
         var value = 0
         var shift = 0
         while true {
-            let byte = self.byte()
+            let byte = self.readByte()
             precondition(shift < 56)
             value |= Int(byte & 0x7F) << shift
             if byte & 0x80 == 0 { return value }
@@ -168,11 +168,11 @@ private struct TrustedPackedReader {
     }
 
     /// Skips the byte length of a container.
-    mutating func skipLength() { _ = self.varint() }
+    mutating func skipLength() { _ = self.readVarint() }
 
-    mutating func block() -> UnsafeRawBufferPointer { self.readBytes(self.varint()) }
+    mutating func readLengthPrefixed() -> UnsafeRawBufferPointer { self.readBytes(self.readVarint()) }
 
-    mutating func number() -> UnsafeRawBufferPointer { self.readBytes(Int(self.byte())) }
+    mutating func readNumberBytes() -> UnsafeRawBufferPointer { self.readBytes(Int(self.readByte())) }
 
     private mutating func readBytes(_ count: Int) -> UnsafeRawBufferPointer {
         precondition(count <= self.bytes.count - self.offset)

@@ -90,41 +90,41 @@ public struct IndexCapacity: Equatable, Sendable {
 }
 
 extension JSONWriter {
-    mutating func write(_ consumed: ConsumedCapacity?) {
+    mutating func writeConsumedCapacity(_ consumed: ConsumedCapacity?) {
         guard let consumed else { return }
-        self.name("ConsumedCapacity")
-        self.writeObject(consumed)
+        self.writeName("ConsumedCapacity")
+        self.writeCapacityObject(consumed)
     }
 
-    mutating func write(_ consumed: [ConsumedCapacity]) {
+    mutating func writeConsumedCapacities(_ consumed: [ConsumedCapacity]) {
         guard !consumed.isEmpty else { return }
-        self.array("ConsumedCapacity", consumed) { $0.writeObject($1) }
+        self.writeArray("ConsumedCapacity", consumed) { $0.writeCapacityObject($1) }
     }
 
-    private mutating func writeObject(_ consumed: ConsumedCapacity) {
+    private mutating func writeCapacityObject(_ consumed: ConsumedCapacity) {
         self.beginObject()
-        self.member("TableName", consumed.table)
-        self.writeUnits(consumed.halfUnits, consumed.kind)
-        self.writeShares(consumed)
+        self.writeMember("TableName", consumed.table)
+        self.writeCapacityUnits(consumed.halfUnits, consumed.kind)
+        self.writeCapacityBreakdown(consumed)
         self.endObject()
     }
 
-    private mutating func writeShares(_ consumed: ConsumedCapacity) {
+    private mutating func writeCapacityBreakdown(_ consumed: ConsumedCapacity) {
         if consumed.reportsTableShare {
             self.beginObject("Table")
-            self.writeUnits(consumed.tableHalfUnits ?? consumed.halfUnits, consumed.kind)
+            self.writeCapacityUnits(consumed.tableHalfUnits ?? consumed.halfUnits, consumed.kind)
             self.endObject()
         }
         for (name, shares) in [
             ("LocalSecondaryIndexes", consumed.locals),
             ("GlobalSecondaryIndexes", consumed.globals),
         ] where !shares.isEmpty {
-            self.name(name)
+            self.writeName(name)
             self.beginObject()
             for share in shares {
-                self.name(share.index)
+                self.writeName(share.index)
                 self.beginObject()
-                self.writeUnits(share.halfUnits, consumed.kind)
+                self.writeCapacityUnits(share.halfUnits, consumed.kind)
                 self.endObject()
             }
             self.endObject()
@@ -132,21 +132,21 @@ extension JSONWriter {
         guard !consumed.vectors.isEmpty else { return }
         self.beginObject("VectorIndexes")
         for share in consumed.vectors {
-            self.name(share.index)
+            self.writeName(share.index)
             self.beginObject()
-            self.member("VectorWriteRequestBytes", number: "\(share.bytes).0")
+            self.writeMember("VectorWriteRequestBytes", number: "\(share.bytes).0")
             self.endObject()
         }
         self.endObject()
     }
 
     /// Writes `CapacityUnits`, and also the read or write units member if `kind` is set.
-    private mutating func writeUnits(_ halfUnits: Int, _ kind: ConsumedCapacity.Kind?) {
+    private mutating func writeCapacityUnits(_ halfUnits: Int, _ kind: ConsumedCapacity.Kind?) {
         let units = "\(halfUnits / 2).\(halfUnits % 2 == 0 ? "0" : "5")"
-        self.member("CapacityUnits", number: units)
+        self.writeMember("CapacityUnits", number: units)
         switch kind {
-        case .read: self.member("ReadCapacityUnits", number: units)
-        case .write: self.member("WriteCapacityUnits", number: units)
+        case .read: self.writeMember("ReadCapacityUnits", number: units)
+        case .write: self.writeMember("WriteCapacityUnits", number: units)
         case nil: break
         }
     }

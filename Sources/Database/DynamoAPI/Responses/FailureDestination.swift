@@ -23,15 +23,15 @@ public struct FailureDestination: Equatable, Sendable {
         let isLocated =
             service == .s3
             ? self.region.isEmpty && self.account.isEmpty
-            : PlainName.isValid(self.region) && self.account.utf8.count == 12
+            : NameValidator.isValid(self.region) && self.account.utf8.count == 12
                 && self.account.utf8.allSatisfy { (0x30...0x39).contains($0) }
         guard isLocated, self.name.first.map({ $0 != "." }) == true,
-            PlainName.isPlain(self.name, punctuation: service == .s3 ? "-." : "-_")
+            NameValidator.isAlphanumeric(self.name, allowing: service == .s3 ? "-." : "-_")
         else { return nil }
     }
 
     /// Returns the HTTP request that delivers a batch's record to the service at `host`.
-    public func request(
+    public func makeHTTPRequest(
         _ batch: AbandonedBatch,
         from source: StreamSummary,
         host: String
@@ -67,14 +67,14 @@ public struct FailureDestination: Equatable, Sendable {
             "AWS4-HMAC-SHA256 Credential=local/20260101/\(scope)/aws4_request, "
                 + "SignedHeaders=host, Signature=0"
         )
-        return request.bytes(body: body)
+        return request.serialize(body: body)
     }
 }
 
 extension AbandonedBatch {
     /// `aws/lambda/MAPPING/SHARD/YYYY/MM/DD/YYYY-MM-DDTHH.MM.SS-UUID`, as Lambda names it.
     fileprivate var objectKey: String {
-        let time = TimestampFormat.label(self.discardedAt).prefix { $0 != "." }
+        let time = TimestampFormat.formatStreamLabel(self.discardedAt).prefix { $0 != "." }
         let day = String(time.prefix { $0 != "T" }.map { $0 == "-" ? "/" : $0 })
         return "aws/lambda/\(self.mapping.text)/\(StreamIdentifiers.formatShard(self.shard))/\(day)/"
             + "\(String(time.map { $0 == ":" ? "." : $0 }))-\(self.requestID.text)"

@@ -9,9 +9,9 @@ extension FunctionEvent {
         writer.beginObject()
         switch self {
         case .changes(let changes, let shard, let window):
-            writer.objects("Records", changes) { $0.write($1, source: source) }
-            if let window { writer.write(window, shard, source) }
-        case .abandoned(let batch): writer.write(batch, source)
+            writer.writeObjectArray("Records", changes) { $0.writeStreamRecord($1, source: source) }
+            if let window { writer.writeWindow(window, shard: shard, source: source) }
+        case .abandoned(let batch): writer.writeAbandonedBatch(batch, source: source)
         case .exported: preconditionFailure("Kinesis has a format of its own")
         }
         writer.endObject()
@@ -20,62 +20,62 @@ extension FunctionEvent {
 }
 
 extension JSONWriter {
-    fileprivate mutating func write(
-        _ window: TriggerWindow,
-        _ shard: ShardName,
-        _ source: StreamSummary
+    fileprivate mutating func writeWindow(
+        _ window: TumblingWindow,
+        shard: ShardName,
+        source: StreamSummary
     ) {
         self.beginObject("window")
-        self.member("start", WallTime(seconds: window.start).secondLabel)
-        self.member("end", WallTime(seconds: window.end).secondLabel)
+        self.writeMember("start", WallTime(seconds: window.start).secondLabel)
+        self.writeMember("end", WallTime(seconds: window.end).secondLabel)
         self.endObject()
-        self.name("state")
+        self.writeName("state")
         if window.state.isEmpty {
             self.beginObject()
             self.endObject()
         } else {
             self.appendCommaIfNeeded()
-            self.verbatim(window.state)
+            self.writeRawBytes(window.state)
         }
-        self.member("shardId", StreamIdentifiers.formatShard(shard))
-        self.member("eventSourceARN", source.arn)
-        self.member("isFinalInvokeForWindow", window.isOver)
-        self.member("isWindowTerminatedEarly", false)
+        self.writeMember("shardId", StreamIdentifiers.formatShard(shard))
+        self.writeMember("eventSourceARN", source.arn)
+        self.writeMember("isFinalInvokeForWindow", window.isOver)
+        self.writeMember("isWindowTerminatedEarly", false)
     }
 
     /// Writes the record of a discarded batch, which locates its changes in the stream.
-    fileprivate mutating func write(_ batch: AbandonedBatch, _ source: StreamSummary) {
+    fileprivate mutating func writeAbandonedBatch(_ batch: AbandonedBatch, source: StreamSummary) {
         self.beginObject("requestContext")
-        self.member("requestId", batch.requestID.text)
-        self.member("functionArn", batch.function.functionARN(in: source.region))
-        self.member(
+        self.writeMember("requestId", batch.requestID.text)
+        self.writeMember("functionArn", batch.function.functionARN(in: source.region))
+        self.writeMember(
             "condition",
             batch.reason == .tooOld ? "RecordAgeExceeded" : "RetryAttemptsExhausted"
         )
-        self.member("approximateInvokeCount", batch.calls)
+        self.writeMember("approximateInvokeCount", batch.calls)
         self.endObject()
         if batch.calls > 0 {
             self.beginObject("responseContext")
-            self.member("statusCode", 200)
-            self.member("executedVersion", "$LATEST")
-            self.name("functionError")
-            if batch.isReported { self.null() } else { self.string("Unhandled") }
+            self.writeMember("statusCode", 200)
+            self.writeMember("executedVersion", "$LATEST")
+            self.writeName("functionError")
+            if batch.isReported { self.writeNull() } else { self.writeString("Unhandled") }
             self.endObject()
         }
-        self.member("version", "1.0")
-        self.member("timestamp", TimestampFormat.label(batch.discardedAt) + "Z")
+        self.writeMember("version", "1.0")
+        self.writeMember("timestamp", TimestampFormat.formatStreamLabel(batch.discardedAt) + "Z")
         self.beginObject("DDBStreamBatchInfo")
-        self.member("shardId", StreamIdentifiers.formatShard(batch.shard))
-        self.member("startSequenceNumber", StreamIdentifiers.formatSequence(batch.first.sequence))
-        self.member("endSequenceNumber", StreamIdentifiers.formatSequence(batch.last.sequence))
-        self.member("approximateArrivalOfFirstRecord", batch.first.at.secondLabel)
-        self.member("approximateArrivalOfLastRecord", batch.last.at.secondLabel)
-        self.member("batchSize", batch.count)
-        self.member("streamArn", source.arn)
+        self.writeMember("shardId", StreamIdentifiers.formatShard(batch.shard))
+        self.writeMember("startSequenceNumber", StreamIdentifiers.formatSequence(batch.first.sequence))
+        self.writeMember("endSequenceNumber", StreamIdentifiers.formatSequence(batch.last.sequence))
+        self.writeMember("approximateArrivalOfFirstRecord", batch.first.at.secondLabel)
+        self.writeMember("approximateArrivalOfLastRecord", batch.last.at.secondLabel)
+        self.writeMember("batchSize", batch.count)
+        self.writeMember("streamArn", source.arn)
         self.endObject()
         guard !batch.payload.isEmpty else { return }
         let event = FunctionEvent.changes(batch.payload, batch.shard, nil).encoded(source)
-        self.member("payload", String(decoding: event, as: UTF8.self))
+        self.writeMember("payload", String(decoding: event, as: UTF8.self))
     }
 }
 
@@ -90,7 +90,7 @@ extension AbandonedBatch {
 
 extension WallTime {
     /// The time in ISO 8601, rounded down to the second.
-    fileprivate var secondLabel: String { TimestampFormat.label(self).prefix { $0 != "." } + "Z" }
+    fileprivate var secondLabel: String { TimestampFormat.formatStreamLabel(self).prefix { $0 != "." } + "Z" }
 }
 
 extension FunctionResponse {

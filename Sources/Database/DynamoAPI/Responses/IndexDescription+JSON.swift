@@ -9,105 +9,105 @@ extension JSONWriter {
             ("LocalSecondaryIndexes", table.locals), ("GlobalSecondaryIndexes", table.globals),
             ("VectorIndexes", table.vectors),
         ] where !indexes.isEmpty {
-            self.name(name)
+            self.writeName(name)
             self.beginArray()
-            for index in indexes { self.write(index, arn: arn) }
+            for index in indexes { self.writeIndex(index, arn: arn) }
             self.endArray()
         }
     }
 
-    private mutating func write(_ index: IndexDescription, arn: String) {
+    private mutating func writeIndex(_ index: IndexDescription, arn: String) {
         self.beginObject()
-        self.member("IndexName", index.definition.name)
+        self.writeMember("IndexName", index.definition.name)
         let keys = index.definition.keys
         if let vector = index.definition.vector {
-            self.write(vector)
+            self.writeVectorIndex(vector)
         } else {
             self.writeKeySchema(keys.attributes, partitionKeys: keys.partition.count)
         }
-        self.write(index.definition.projection)
+        self.writeProjection(index.definition.projection)
         if let status = index.status {
-            self.member("IndexStatus", APIEnums.indexStatus.name(of: status))
+            self.writeMember("IndexStatus", APIEnums.indexStatus.name(of: status))
             if let isBackfilling = index.isBackfilling {
-                self.member("Backfilling", isBackfilling)
+                self.writeMember("Backfilling", isBackfilling)
             }
         }
         if index.status != nil, index.definition.vector == nil {
-            self.write(index.throughput, index.throughputDates)
-            if let onDemand = index.onDemand { self.write(onDemand) }
+            self.writeProvisionedThroughput(index.throughput, index.throughputDates)
+            if let onDemand = index.onDemand { self.writeOnDemandThroughput(onDemand) }
             if let warm = index.warm {
-                self.write(warm, isSet: index.status != .creating && !index.isWarming)
+                self.writeWarmThroughput(warm, isSet: index.status != .creating && !index.isWarming)
             }
         }
-        self.member("IndexSizeBytes", index.sizeBytes)
-        self.member("ItemCount", index.itemCount)
-        self.member("IndexArn", "\(arn)/index/\(index.definition.name)")
+        self.writeMember("IndexSizeBytes", index.sizeBytes)
+        self.writeMember("ItemCount", index.itemCount)
+        self.writeMember("IndexArn", "\(arn)/index/\(index.definition.name)")
         self.endObject()
     }
 
-    private mutating func write(_ vector: VectorIndex) {
+    private mutating func writeVectorIndex(_ vector: VectorIndex) {
         self.beginObject("VectorAttribute")
-        self.member("AttributeName", vector.attribute)
+        self.writeMember("AttributeName", vector.attribute)
         self.endObject()
-        self.member("Dimensions", vector.dimensions)
-        self.member("DistanceFunction", VectorDistance.names.name(of: vector.distance))
+        self.writeMember("Dimensions", vector.dimensions)
+        self.writeMember("DistanceFunction", VectorDistance.names.name(of: vector.distance))
         guard !vector.schema.isEmpty else { return }
-        self.objects("SearchSchema", vector.schema) { writer, element in
-            writer.member("AttributeName", element.attribute.name)
-            writer.member("SearchSchemaElementType", element.isHash ? "HASH" : "INLINE_FILTER")
+        self.writeObjectArray("SearchSchema", vector.schema) { writer, element in
+            writer.writeMember("AttributeName", element.attribute.name)
+            writer.writeMember("SearchSchemaElementType", element.isHash ? "HASH" : "INLINE_FILTER")
         }
     }
 
-    private mutating func write(_ projection: IndexProjection) {
+    private mutating func writeProjection(_ projection: IndexProjection) {
         self.beginObject("Projection")
-        self.name("ProjectionType")
+        self.writeName("ProjectionType")
         switch projection {
-        case .all: self.string("ALL")
-        case .keysOnly: self.string("KEYS_ONLY")
+        case .all: self.writeString("ALL")
+        case .keysOnly: self.writeString("KEYS_ONLY")
         case .include(let names):
-            self.string("INCLUDE")
-            self.array("NonKeyAttributes", names) { $0.string($1) }
+            self.writeString("INCLUDE")
+            self.writeArray("NonKeyAttributes", names) { $0.writeString($1) }
         }
         self.endObject()
     }
 
-    mutating func write(_ throughput: ProvisionedThroughput, _ dates: ThroughputDates) {
+    mutating func writeProvisionedThroughput(_ throughput: ProvisionedThroughput, _ dates: ThroughputChangeHistory) {
         self.beginObject("ProvisionedThroughput")
         if let time = dates.increasedAt {
-            self.member("LastIncreaseDateTime", number: TimestampFormat.seconds(time))
+            self.writeMember("LastIncreaseDateTime", number: TimestampFormat.formatEpochSeconds(time))
         }
         if let time = dates.decreasedAt {
-            self.member("LastDecreaseDateTime", number: TimestampFormat.seconds(time))
+            self.writeMember("LastDecreaseDateTime", number: TimestampFormat.formatEpochSeconds(time))
         }
-        self.member("NumberOfDecreasesToday", dates.decreases)
-        self.member("ReadCapacityUnits", throughput.readUnits)
-        self.member("WriteCapacityUnits", throughput.writeUnits)
+        self.writeMember("NumberOfDecreasesToday", dates.decreases)
+        self.writeMember("ReadCapacityUnits", throughput.readUnits)
+        self.writeMember("WriteCapacityUnits", throughput.writeUnits)
         self.endObject()
     }
 
-    mutating func write(_ onDemand: OnDemandThroughput) {
+    mutating func writeOnDemandThroughput(_ onDemand: OnDemandThroughput) {
         self.beginObject("OnDemandThroughput")
-        if let limit = onDemand.readUnitsMax { self.member("MaxReadRequestUnits", limit) }
-        if let limit = onDemand.writeUnitsMax { self.member("MaxWriteRequestUnits", limit) }
+        if let limit = onDemand.readUnitsMax { self.writeMember("MaxReadRequestUnits", limit) }
+        if let limit = onDemand.writeUnitsMax { self.writeMember("MaxWriteRequestUnits", limit) }
         self.endObject()
     }
 
-    mutating func write(_ warm: WarmThroughput, isSet: Bool) {
+    mutating func writeWarmThroughput(_ warm: WarmThroughput, isSet: Bool) {
         self.beginObject("WarmThroughput")
-        if warm.readUnits > 0 { self.member("ReadUnitsPerSecond", warm.readUnits) }
-        if warm.writeUnits > 0 { self.member("WriteUnitsPerSecond", warm.writeUnits) }
-        self.member("Status", isSet ? "ACTIVE" : "UPDATING")
+        if warm.readUnits > 0 { self.writeMember("ReadUnitsPerSecond", warm.readUnits) }
+        if warm.writeUnits > 0 { self.writeMember("WriteUnitsPerSecond", warm.writeUnits) }
+        self.writeMember("Status", isSet ? "ACTIVE" : "UPDATING")
         self.endObject()
     }
 
-    mutating func write(_ encryption: Encryption, _ table: TableDescription) {
+    mutating func writeEncryption(_ encryption: Encryption, of table: TableDescription) {
         guard encryption.isEnabled else { return }
         self.beginObject("SSEDescription")
-        self.member("Status", "ENABLED")
-        self.member("SSEType", "KMS")
-        self.member("KMSMasterKeyArn", encryption.arn(in: table.region))
+        self.writeMember("Status", "ENABLED")
+        self.writeMember("SSEType", "KMS")
+        self.writeMember("KMSMasterKeyArn", encryption.keyARN(in: table.region))
         if let since = table.keyInaccessibleSince {
-            self.member("InaccessibleEncryptionDateTime", number: TimestampFormat.seconds(since))
+            self.writeMember("InaccessibleEncryptionDateTime", number: TimestampFormat.formatEpochSeconds(since))
         }
         self.endObject()
     }

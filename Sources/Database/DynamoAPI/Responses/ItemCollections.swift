@@ -14,7 +14,7 @@ public struct ItemCollectionSize: Equatable, Sendable {
 }
 
 /// The item collections of one table that a batch or transaction wrote to.
-public struct TableCollections: Equatable, Sendable {
+public struct TableItemCollectionSizes: Equatable, Sendable {
     public var table: String
     public var sizes: [ItemCollectionSize]
 
@@ -27,21 +27,21 @@ public struct TableCollections: Equatable, Sendable {
 extension JSONWriter {
     /// Writes a collection's metrics; `SizeEstimateRangeGB` is the 1 GB range that contains its
     /// size.
-    mutating func writeObject(_ collection: ItemCollectionSize) {
+    mutating func writeCollectionSize(_ collection: ItemCollectionSize) {
         self.beginObject()
         self.member("ItemCollectionKey", collection.key)
         let gigabytes = collection.bytes >> 30
-        self.array("SizeEstimateRangeGB", [gigabytes, gigabytes + 1]) { $0.number("\($1).0") }
+        self.writeArray("SizeEstimateRangeGB", [gigabytes, gigabytes + 1]) { $0.writeNumber("\($1).0") }
         self.endObject()
     }
 
-    mutating func write(_ collections: [TableCollections]) {
+    mutating func writeCollectionMetrics(_ collections: [TableItemCollectionSizes]) {
         guard !collections.isEmpty else { return }
         self.beginObject("ItemCollectionMetrics")
         for table in collections {
-            self.name(table.table)
+            self.writeName(table.table)
             self.beginArray()
-            for size in table.sizes { self.writeObject(size) }
+            for size in table.sizes { self.writeCollectionSize(size) }
             self.endArray()
         }
         self.endObject()

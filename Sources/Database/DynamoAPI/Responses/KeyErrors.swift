@@ -5,10 +5,10 @@ extension ServiceError {
     public static func invalidItemKey(_ error: KeyError) -> ServiceError {
         switch error {
         case .missing(let attribute):
-            .invalid("Missing the key \(text(attribute.name)) in the item")
+            .invalidParameter("Missing the key \(utf8String(attribute.name)) in the item")
         case .typeMismatch(let attribute, let actual):
-            .invalid(
-                "Type mismatch for key \(text(attribute.name)) expected: "
+            .invalidParameter(
+                "Type mismatch for key \(utf8String(attribute.name)) expected: "
                     + "\(attribute.type.attributeType.code) actual: \(actual.code)"
             )
         case .empty, .tooLong, .extraAttribute:
@@ -26,14 +26,14 @@ extension ServiceError {
             return .validation(
                 "One or more parameter values are not valid. The AttributeValue for a key "
                     + "attribute cannot contain an empty \(kind) value. Key: "
-                    + text(attribute.name)
+                    + utf8String(attribute.name)
             )
         case .tooLong(_, isSortKey: true, let limit):
-            return .invalid(
+            return .invalidParameter(
                 "Aggregated size of all range keys has exceeded the size limit of \(limit) bytes"
             )
         case .tooLong(_, isSortKey: false, let limit):
-            return .invalid("Size of hashkey has exceeded the maximum size limit of\(limit) bytes")
+            return .invalidParameter("Size of hashkey has exceeded the maximum size limit of\(limit) bytes")
         }
     }
 
@@ -60,7 +60,7 @@ extension ServiceError {
         "The provided starting key is outside query boundaries based on provided conditions"
     )
 
-    private static func text(_ bytes: [UInt8]) -> String { String(decoding: bytes, as: UTF8.self) }
+    private static func utf8String(_ bytes: [UInt8]) -> String { String(decoding: bytes, as: UTF8.self) }
 
     /// Returns the error for an invalid index key value, either supplied or computed by an update.
     public static func invalidIndexKey(_ violation: IndexKeyError, isComputed: Bool, isUpdate: Bool)
@@ -75,15 +75,15 @@ extension ServiceError {
         switch violation.keyError {
         case .typeMismatch where isComputed: return .validation(computed + "to unsupported type")
         case .typeMismatch(let attribute, let actual):
-            return .invalid(
-                "Type mismatch for Index Key \(Self.text(attribute.name)) Expected: "
+            return .invalidParameter(
+                "Type mismatch for Index Key \(Self.utf8String(attribute.name)) Expected: "
                     + "\(attribute.type.attributeType.code) Actual: \(actual.code) "
                     + "IndexName: \(violation.index)"
             )
         case .tooLong where isComputed: return .validation(computed + "beyond allowed size limits")
         case .tooLong(let attribute, _, let limit):
-            return .invalid(
-                "Size limit exceeded for Index Key \(Self.text(attribute.name)) Actual "
+            return .invalidParameter(
+                "Size limit exceeded for Index Key \(Self.utf8String(attribute.name)) Actual "
                     + "Size: \(violation.size) bytes Max Size: \(limit) bytes IndexName: \(violation.index)"
             )
         case .empty(let attribute):
@@ -95,13 +95,13 @@ extension ServiceError {
                 : "A value specified for a secondary index key is not supported."
             let location =
                 isUpdate
-                ? "" : " IndexName: \(violation.index), IndexKey: \(Self.text(attribute.name))"
+                ? "" : " IndexName: \(violation.index), IndexKey: \(Self.utf8String(attribute.name))"
             return .validation(
                 "One or more parameter values are not valid. \(value) The AttributeValue for a key "
                     + "attribute cannot contain an empty \(kind) value.\(location)"
             )
         case .missing, .extraAttribute:
-            return .invalid("Missing the key of index \(violation.index)")
+            return .invalidParameter("Missing the key of index \(violation.index)")
         }
     }
 }

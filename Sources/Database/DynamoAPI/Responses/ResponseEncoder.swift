@@ -6,7 +6,7 @@ public enum ResponseEncoder {
     /// An item as DynamoDB JSON: `{"pk":{"S":"a"}}`.
     public static func encode(_ item: Item) -> [UInt8] {
         var writer = JSONWriter(reserving: 512)
-        writer.item(item)
+        writer.writeItem(item)
         return writer.bytes
     }
 
@@ -20,22 +20,22 @@ public enum ResponseEncoder {
         var writer = JSONWriter(reserving: self.estimatedSize(response))
         writer.beginObject()
         switch response {
-        case .getItem(let result): writer.write(result)
-        case .itemChanged(let result): writer.write(result)
-        case .page(let page): writer.write(page)
-        case .batchGetItem(let result): writer.write(result)
-        case .batchWriteItem(let result): writer.write(result)
-        case .transactGetItems(let result): writer.write(result)
-        case .transactWriteItems(let result): writer.write(result)
-        case .statement(let result): writer.write(result)
+        case .getItem(let result): writer.writeGetItemResponse(result)
+        case .itemChanged(let result): writer.writeItemChangedResponse(result)
+        case .page(let page): writer.writePageResponse(page)
+        case .batchGetItem(let result): writer.writeBatchGetResponse(result)
+        case .batchWriteItem(let result): writer.writeBatchWriteResponse(result)
+        case .transactGetItems(let result): writer.writeTransactGetResponse(result)
+        case .transactWriteItems(let result): writer.writeTransactWriteResponse(result)
+        case .statement(let result): writer.writeStatementResponse(result)
         case .table(let table):
-            writer.name("Table")
-            writer.write(table)
+            writer.writeName("Table")
+            writer.writeTableDescription(table)
         case .tableChanged(let table):
-            writer.name("TableDescription")
+            writer.writeName("TableDescription")
             // Only DeleteTable returns a table in this state.
-            writer.write(table, hasDefinition: table.status != .deleting)
-        case .stream(let result): writer.write(result)
+            writer.writeTableDescription(table, hasDefinition: table.status != .deleting)
+        case .stream(let result): writer.writeStreamResponse(result)
         case .preencoded: break
         }
         writer.endObject()
@@ -75,28 +75,28 @@ public enum ResponseEncoder {
     public static func encode(_ error: ServiceError) -> [UInt8] {
         var writer = JSONWriter(reserving: 256)
         writer.beginObject()
-        writer.member("__type", error.kind.typeName)
+        writer.writeMember("__type", error.kind.typeName)
         if !error.reasons.isEmpty {
-            writer.objects("CancellationReasons", error.reasons) { writer, reason in
-                writer.member("Code", reason.code.rawValue)
-                if let message = reason.message { writer.member("Message", message) }
+            writer.writeObjectArray("CancellationReasons", error.reasons) { writer, reason in
+                writer.writeMember("Code", reason.code.rawValue)
+                if let message = reason.message { writer.writeMember("Message", message) }
                 if let item = reason.item { writer.member("Item", item) }
             }
         }
         if !error.throttles.isEmpty {
-            let write = { (writer: inout JSONWriter, throttle: Throttle) in
-                writer.member("reason", throttle.reason)
-                writer.member("resource", throttle.resource)
+            let write = { (writer: inout JSONWriter, throttle: ThrottlingReason) in
+                writer.writeMember("reason", throttle.reason)
+                writer.writeMember("resource", throttle.resource)
             }
             if error.kind == .throttling {
-                writer.objects("throttlingReasons", error.throttles, write)
+                writer.writeObjectArray("throttlingReasons", error.throttles, write)
             } else {
-                writer.objects("ThrottlingReasons", error.throttles, write)
+                writer.writeObjectArray("ThrottlingReasons", error.throttles, write)
             }
         }
         if !error.message.isEmpty {
-            writer.name(error.kind.spellsMessageWithCapital ? "Message" : "message")
-            writer.string(error.message)
+            writer.writeName(error.kind.spellsMessageWithCapital ? "Message" : "message")
+            writer.writeString(error.message)
         }
         if let item = error.item { writer.member("Item", item) }
         writer.endObject()

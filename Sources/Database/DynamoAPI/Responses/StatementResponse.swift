@@ -12,7 +12,7 @@ public enum StatementResponse: Equatable, Sendable {
 /// The result of `ExecuteStatement`: the selected items, or the image that a write returns.
 public struct StatementPage: Equatable, Sendable {
     public var items: [Item]
-    public var next: StatementPosition?
+    public var next: StatementPageCursor?
     /// The last evaluated key, which is set only if the page reached the request's item limit.
     public var lastEvaluatedKey: Item?
     public var consumed: ConsumedCapacity?
@@ -62,30 +62,30 @@ extension ServiceError.Kind {
 }
 
 extension JSONWriter {
-    mutating func write(_ response: StatementResponse) {
+    mutating func writeStatementResponse(_ response: StatementResponse) {
         switch response {
         case .page(let page):
-            self.array("Items", page.items) { $0.item($1) }
-            if let next = page.next { self.member("NextToken", next.token) }
+            self.writeArray("Items", page.items) { $0.writeItem($1) }
+            if let next = page.next { self.writeMember("NextToken", next.token) }
             if let key = page.lastEvaluatedKey { self.member("LastEvaluatedKey", key) }
-            self.write(page.consumed)
+            self.writeConsumedCapacity(page.consumed)
         case .batch(let results, let consumed):
-            self.objects("Responses", results) { $0.write($1) }
-            self.write(consumed)
+            self.writeObjectArray("Responses", results) { $0.writeStatementResult($1) }
+            self.writeConsumedCapacities(consumed)
         case .items(let items, let consumed):
-            self.write(TransactGetItemsResponse(items: items, consumed: consumed))
+            self.writeTransactGetResponse(TransactGetItemsResponse(items: items, consumed: consumed))
         }
     }
 
-    private mutating func write(_ result: BatchStatementResult) {
+    private mutating func writeStatementResult(_ result: BatchStatementResult) {
         if let error = result.error {
             self.beginObject("Error")
-            self.member("Code", error.kind.statementCode)
-            self.member("Message", error.message)
+            self.writeMember("Code", error.kind.statementCode)
+            self.writeMember("Message", error.message)
             if let item = error.item { self.member("Item", item) }
             self.endObject()
         }
-        if let table = result.table { self.member("TableName", table) }
+        if let table = result.table { self.writeMember("TableName", table) }
         if let item = result.item { self.member("Item", item) }
     }
 }

@@ -4,75 +4,75 @@ import Primitives
 
 /// Encodes DynamoDB Streams responses.
 extension JSONWriter {
-    mutating func write(_ response: StreamResponse) {
+    mutating func writeStreamResponse(_ response: StreamResponse) {
         switch response {
         case .streams(let streams, let last):
-            self.objects("Streams", streams) { $0.write($1) }
-            if let last { self.member("LastEvaluatedStreamArn", last.arn) }
+            self.writeObjectArray("Streams", streams) { $0.writeStreamSummary($1) }
+            if let last { self.writeMember("LastEvaluatedStreamArn", last.arn) }
         case .stream(let details):
             self.beginObject("StreamDescription")
-            self.write(details)
+            self.writeStreamDetails(details)
             self.endObject()
-        case .iterator(let iterator): self.member("ShardIterator", StreamIdentifiers.formatIterator(iterator))
+        case .iterator(let iterator): self.writeMember("ShardIterator", StreamIdentifiers.formatIterator(iterator))
         case .records(let records, let next):
-            self.objects("Records", records) { $0.write($1) }
-            if let next { self.member("NextShardIterator", StreamIdentifiers.formatIterator(next)) }
+            self.writeObjectArray("Records", records) { $0.writeStreamRecord($1) }
+            if let next { self.writeMember("NextShardIterator", StreamIdentifiers.formatIterator(next)) }
         }
     }
 
-    private mutating func write(_ stream: StreamSummary) {
-        self.member("StreamArn", stream.arn)
-        self.member("TableName", stream.table)
-        self.member("StreamLabel", stream.label)
+    private mutating func writeStreamSummary(_ stream: StreamSummary) {
+        self.writeMember("StreamArn", stream.arn)
+        self.writeMember("TableName", stream.table)
+        self.writeMember("StreamLabel", stream.label)
     }
 
-    private mutating func write(_ details: StreamDetails) {
-        self.write(details.summary)
-        self.member("StreamStatus", details.status.name)
-        self.member("StreamViewType", details.view.name)
-        self.member("CreationRequestDateTime", number: TimestampFormat.seconds(details.summary.enabledAt))
+    private mutating func writeStreamDetails(_ details: StreamDetails) {
+        self.writeStreamSummary(details.summary)
+        self.writeMember("StreamStatus", details.status.name)
+        self.writeMember("StreamViewType", details.view.name)
+        self.writeMember("CreationRequestDateTime", number: TimestampFormat.formatEpochSeconds(details.summary.enabledAt))
         self.writeKeySchema(details.schema.attributes, partitionKeys: 1)
-        self.objects("Shards", details.shards) { writer, shard in
-            writer.member("ShardId", StreamIdentifiers.formatShard(shard.name))
+        self.writeObjectArray("Shards", details.shards) { writer, shard in
+            writer.writeMember("ShardId", StreamIdentifiers.formatShard(shard.name))
             if let parent = shard.parent {
-                writer.member("ParentShardId", StreamIdentifiers.formatShard(parent))
+                writer.writeMember("ParentShardId", StreamIdentifiers.formatShard(parent))
             }
             writer.beginObject("SequenceNumberRange")
-            writer.member("StartingSequenceNumber", StreamIdentifiers.formatSequence(shard.first))
+            writer.writeMember("StartingSequenceNumber", StreamIdentifiers.formatSequence(shard.first))
             if let last = shard.last {
-                writer.member("EndingSequenceNumber", StreamIdentifiers.formatSequence(last))
+                writer.writeMember("EndingSequenceNumber", StreamIdentifiers.formatSequence(last))
             }
             writer.endObject()
         }
         if let last = details.lastEvaluated {
-            self.member("LastEvaluatedShardId", StreamIdentifiers.formatShard(last))
+            self.writeMember("LastEvaluatedShardId", StreamIdentifiers.formatShard(last))
         }
     }
 
     /// Writes a record in the GetRecords format, or in the Lambda event format if `source` is set.
-    mutating func write(_ change: StreamedChange, source: StreamSummary? = nil) {
-        self.member("eventID", change.id)
-        self.member("eventName", change.event.name)
-        self.member("eventVersion", "1.1")
-        self.member("eventSource", "aws:dynamodb")
-        self.member("awsRegion", change.region)
+    mutating func writeStreamRecord(_ change: StreamedChange, source: StreamSummary? = nil) {
+        self.writeMember("eventID", change.id)
+        self.writeMember("eventName", change.event.name)
+        self.writeMember("eventVersion", "1.1")
+        self.writeMember("eventSource", "aws:dynamodb")
+        self.writeMember("awsRegion", change.region)
         self.beginObject("dynamodb")
         // Rounded down to the second, as documented.
-        self.member("ApproximateCreationDateTime", Int(change.at.nanoseconds / 1_000_000_000))
+        self.writeMember("ApproximateCreationDateTime", Int(change.at.nanoseconds / 1_000_000_000))
         self.member("Keys", change.key)
         if let current = change.current { self.member("NewImage", current) }
         if let former = change.former { self.member("OldImage", former) }
-        self.member("SequenceNumber", StreamIdentifiers.formatSequence(change.sequence))
-        self.member("SizeBytes", change.size)
-        self.member("StreamViewType", change.view.name)
+        self.writeMember("SequenceNumber", StreamIdentifiers.formatSequence(change.sequence))
+        self.writeMember("SizeBytes", change.size)
+        self.writeMember("StreamViewType", change.view.name)
         self.endObject()
         if change.isExpiry {
             self.beginObject("userIdentity")
-            self.member(source == nil ? "PrincipalId" : "principalId", "dynamodb.amazonaws.com")
-            self.member(source == nil ? "Type" : "type", "Service")
+            self.writeMember(source == nil ? "PrincipalId" : "principalId", "dynamodb.amazonaws.com")
+            self.writeMember(source == nil ? "Type" : "type", "Service")
             self.endObject()
         }
-        if let source { self.member("eventSourceARN", source.arn) }
+        if let source { self.writeMember("eventSourceARN", source.arn) }
     }
 }
 
@@ -91,10 +91,10 @@ extension StreamedChange {
     /// The event ID, 32 hexadecimal digits that are identical on every read of the record.
     var id: String {
         var writer = ByteWriter(reserving: 64)
-        writer.block(Array(self.region.utf8))
-        writer.u64(self.sequence)
-        writer.u64(self.at.nanoseconds)
-        writer.block(self.key.bytes)
+        writer.writeSizedBytes(Array(self.region.utf8))
+        writer.writeU64(self.sequence)
+        writer.writeU64(self.at.nanoseconds)
+        writer.writeSizedBytes(self.key.bytes)
         return [0 as UInt64, 1].map { seed in
             let digits = String(XXHash64.hash(writer.bytes, seed: seed), radix: 16)
             return String(repeating: "0", count: 16 - digits.utf8.count) + digits

@@ -12,40 +12,40 @@ public struct TableARNs: Sendable {
     public var isEmpty: Bool { self.byName.isEmpty }
 
     /// Records a table identifier of the request, if it is an ARN.
-    mutating func record(_ identifier: String) {
-        guard RequestedTable.isARN(identifier) else { return }
-        self.byName[RequestedTable.name(identifier)] = identifier
+    mutating func recordIfARN(_ identifier: String) {
+        guard TableNameParser.isARN(identifier) else { return }
+        self.byName[TableNameParser.tableName(from: identifier)] = identifier
     }
 
     /// Returns the response with each recorded ARN in place of its table's name.
-    public func restored(in response: OperationResponse) -> OperationResponse {
+    public func restoringARNs(in response: OperationResponse) -> OperationResponse {
         guard !self.isEmpty else { return response }
         switch response {
         case .getItem(var result):
-            self.restore(&result.consumed)
+            self.restoreARN(in: &result.consumed)
             return .getItem(result)
         case .itemChanged(var result):
-            self.restore(&result.consumed)
+            self.restoreARN(in: &result.consumed)
             return .itemChanged(result)
         case .page(var result):
-            self.restore(&result.consumed)
+            self.restoreARN(in: &result.consumed)
             return .page(result)
         case .batchGetItem(var result):
-            self.restore(&result.results, \.table)
-            self.restore(&result.unprocessed, \.table)
-            self.restore(&result.consumed, \.table)
+            self.restoreARNs(in: &result.results, at: \.table)
+            self.restoreARNs(in: &result.unprocessed, at: \.table)
+            self.restoreARNs(in: &result.consumed, at: \.table)
             return .batchGetItem(result)
         case .batchWriteItem(var result):
-            self.restore(&result.unprocessed, \.table)
-            self.restore(&result.consumed, \.table)
-            self.restore(&result.collections, \.table)
+            self.restoreARNs(in: &result.unprocessed, at: \.table)
+            self.restoreARNs(in: &result.consumed, at: \.table)
+            self.restoreARNs(in: &result.collections, at: \.table)
             return .batchWriteItem(result)
         case .transactGetItems(var result):
-            self.restore(&result.consumed, \.table)
+            self.restoreARNs(in: &result.consumed, at: \.table)
             return .transactGetItems(result)
         case .transactWriteItems(var result):
-            self.restore(&result.consumed, \.table)
-            self.restore(&result.collections, \.table)
+            self.restoreARNs(in: &result.consumed, at: \.table)
+            self.restoreARNs(in: &result.collections, at: \.table)
             return .transactWriteItems(result)
         case .statement, .table, .tableChanged, .stream, .preencoded: return response
         }
@@ -55,31 +55,31 @@ public struct TableARNs: Sendable {
     ///
     /// Only `ConsumedCapacity` names the table there. Item data cannot match the search text:
     /// quotes in strings are escaped, and an attribute's object begins with a type such as `S`.
-    public func restored(inBody body: [UInt8]) -> [UInt8] {
+    public func restoringARNs(inBody body: [UInt8]) -> [UInt8] {
         guard let (name, arn) = self.byName.first else { return body }
-        let old = Self.capacityStart(table: name)
+        let old = Self.consumedCapacityPrefix(table: name)
         let starts = stride(from: body.count - old.count, through: 0, by: -1)
         guard let start = starts.first(where: { body[$0...].starts(with: old) }) else {
             return body
         }
         var body = body
-        body.replaceSubrange(start..<start + old.count, with: Self.capacityStart(table: arn))
+        body.replaceSubrange(start..<start + old.count, with: Self.consumedCapacityPrefix(table: arn))
         return body
     }
 
-    private static func capacityStart(table: String) -> [UInt8] {
+    private static func consumedCapacityPrefix(table: String) -> [UInt8] {
         var writer = JSONWriter(reserving: 512)
         writer.beginObject("ConsumedCapacity")
-        writer.member("TableName", table)
+        writer.writeMember("TableName", table)
         return writer.bytes
     }
 
-    private func restore(_ consumed: inout ConsumedCapacity?) {
+    private func restoreARN(in consumed: inout ConsumedCapacity?) {
         guard let name = consumed?.table, let arn = self.byName[name] else { return }
         consumed?.table = arn
     }
 
-    private func restore<Entry>(_ entries: inout [Entry], _ table: WritableKeyPath<Entry, String>) {
+    private func restoreARNs<Entry>(in entries: inout [Entry], at table: WritableKeyPath<Entry, String>) {
         for index in entries.indices {
             guard let arn = self.byName[entries[index][keyPath: table]] else { continue }
             entries[index][keyPath: table] = arn

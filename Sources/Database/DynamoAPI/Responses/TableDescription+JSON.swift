@@ -11,55 +11,55 @@ extension JSONWriter {
     /// Writes a table description; DeleteTable omits the keys, indexes and creation date.
     ///
     /// The source is ScyllaDB's `test/alternator`, run against DynamoDB.
-    mutating func write(_ table: TableDescription, hasDefinition: Bool = true) {
-        let arn = "arn:aws:dynamodb:\(table.region):\(OwnAccount.id):table/\(table.table)"
+    mutating func writeTableDescription(_ table: TableDescription, hasDefinition: Bool = true) {
+        let arn = "arn:aws:dynamodb:\(table.region):\(EmulatedAccount.id):table/\(table.table)"
         self.beginObject()
         if hasDefinition { self.writeKeys(table) }
-        self.member("TableName", table.table)
+        self.writeMember("TableName", table.table)
         if let status = table.keyStatus {
-            self.member("TableStatus", status)
+            self.writeMember("TableStatus", status)
         } else if table.isDenied, table.status == .active {
-            self.member("TableStatus", Self.denied)
+            self.writeMember("TableStatus", Self.denied)
         } else {
-            self.member("TableStatus", APIEnums.tableStatus.name(of: table.status))
+            self.writeMember("TableStatus", APIEnums.tableStatus.name(of: table.status))
         }
         if hasDefinition {
-            self.member("CreationDateTime", number: TimestampFormat.seconds(table.createdAt))
+            self.writeMember("CreationDateTime", number: TimestampFormat.formatEpochSeconds(table.createdAt))
         }
-        self.member("ItemCount", table.itemCount)
-        self.member("TableSizeBytes", table.sizeBytes)
-        self.member("TableArn", arn)
-        self.member("TableId", table.id.text)
+        self.writeMember("ItemCount", table.itemCount)
+        self.writeMember("TableSizeBytes", table.sizeBytes)
+        self.writeMember("TableArn", arn)
+        self.writeMember("TableId", table.id.text)
         self.writeThroughput(table)
-        self.member("DeletionProtectionEnabled", table.isDeletionProtected)
+        self.writeMember("DeletionProtectionEnabled", table.isDeletionProtected)
         if let isProtected = table.isDisassociationProtected {
-            self.member("DisassociationProtectionEnabled", isProtected)
+            self.writeMember("DisassociationProtectionEnabled", isProtected)
         }
         if let tableClass = table.tableClass {
-            self.write(tableClass, as: "TableClassSummary", since: table.classChangedAt)
+            self.writeTableClass(tableClass, as: "TableClassSummary", since: table.classChangedAt)
         }
         if hasDefinition { self.writeIndexes(table, arn: arn) }
-        if let onDemand = table.onDemand { self.write(onDemand) }
+        if let onDemand = table.onDemand { self.writeOnDemandThroughput(onDemand) }
         if let warm = table.warm {
-            self.write(warm, isSet: table.status != .creating && !table.isWarming)
+            self.writeWarmThroughput(warm, isSet: table.status != .creating && !table.isWarming)
         }
-        if let encryption = table.encryption { self.write(encryption, table) }
-        if let mode = table.settingsReplication { self.write(mode) }
-        if let archival = table.archival { self.write(archival) }
-        if let stream = table.stream { self.write(stream) }
-        if let restore = table.restore { self.write(restore) }
+        if let encryption = table.encryption { self.writeEncryption(encryption, of: table) }
+        if let mode = table.settingsReplication { self.writeReplicationMode(mode) }
+        if let archival = table.archival { self.writeArchivalSummary(archival) }
+        if let stream = table.stream { self.writeStreamSpecification(stream) }
+        if let restore = table.restore { self.writeRestoreSummary(restore) }
         if let latest = table.stream ?? table.formerStream {
-            let label = TimestampFormat.label(latest.enabledAt)
-            self.member("LatestStreamLabel", label)
-            self.member("LatestStreamArn", "\(arn)/stream/\(label)")
+            let label = TimestampFormat.formatStreamLabel(latest.enabledAt)
+            self.writeMember("LatestStreamLabel", label)
+            self.writeMember("LatestStreamArn", "\(arn)/stream/\(label)")
         }
         let others = table.replicas.filter { $0.region != table.region }
-        if !others.isEmpty { self.write(others, of: table) }
-        if table.isStrong { self.member("MultiRegionConsistency", "STRONG") }
+        if !others.isEmpty { self.writeReplicas(others, of: table) }
+        if table.isStrong { self.writeMember("MultiRegionConsistency", "STRONG") }
         if !table.witnesses.isEmpty {
-            self.objects("GlobalTableWitnesses", table.witnesses) { writer, witness in
-                writer.member("RegionName", witness.region)
-                writer.member("WitnessStatus", APIEnums.replicaStatus.name(of: witness.status))
+            self.writeObjectArray("GlobalTableWitnesses", table.witnesses) { writer, witness in
+                writer.writeMember("RegionName", witness.region)
+                writer.writeMember("WitnessStatus", APIEnums.replicaStatus.name(of: witness.status))
             }
         }
         self.endObject()
@@ -68,96 +68,96 @@ extension JSONWriter {
     private mutating func writeKeys(_ table: TableDescription) {
         let keys = table.schema.attributes
         let defined = table.attributes.isEmpty ? keys : table.attributes
-        self.objects("AttributeDefinitions", defined) { writer, key in
-            writer.member("AttributeName", key.name)
-            writer.member("AttributeType", key.type.attributeType.code)
+        self.writeObjectArray("AttributeDefinitions", defined) { writer, key in
+            writer.writeMember("AttributeName", key.name)
+            writer.writeMember("AttributeType", key.type.attributeType.code)
         }
         self.writeKeySchema(keys, partitionKeys: 1)
     }
 
     /// The partition key's attributes, then the sort key's.
     mutating func writeKeySchema(_ keys: [KeyAttribute], partitionKeys: Int) {
-        self.objects("KeySchema", keys.enumerated()) { writer, key in
-            writer.member("AttributeName", key.element.name)
-            writer.member("KeyType", key.offset < partitionKeys ? "HASH" : "RANGE")
+        self.writeObjectArray("KeySchema", keys.enumerated()) { writer, key in
+            writer.writeMember("AttributeName", key.element.name)
+            writer.writeMember("KeyType", key.offset < partitionKeys ? "HASH" : "RANGE")
         }
     }
 
     private mutating func writeThroughput(_ table: TableDescription) {
-        self.write(table.throughput, table.throughputDates)
+        self.writeProvisionedThroughput(table.throughput, table.throughputDates)
         guard table.billingMode == .payPerRequest || table.payPerRequestSince != nil else {
             return
         }
         self.beginObject("BillingModeSummary")
-        self.member("BillingMode", APIEnums.billingMode.name(of: table.billingMode))
+        self.writeMember("BillingMode", APIEnums.billingMode.name(of: table.billingMode))
         if let since = table.payPerRequestSince {
-            self.member("LastUpdateToPayPerRequestDateTime", number: TimestampFormat.seconds(since))
+            self.writeMember("LastUpdateToPayPerRequestDateTime", number: TimestampFormat.formatEpochSeconds(since))
         }
         self.endObject()
     }
 
-    private mutating func write(
+    private mutating func writeTableClass(
         _ tableClass: TableClass,
         as name: StaticString,
         since time: WallTime? = nil
     ) {
         self.beginObject(name)
-        self.member("TableClass", APIEnums.tableClass.name(of: tableClass))
-        if let time { self.member("LastUpdateDateTime", number: TimestampFormat.seconds(time)) }
+        self.writeMember("TableClass", APIEnums.tableClass.name(of: tableClass))
+        if let time { self.writeMember("LastUpdateDateTime", number: TimestampFormat.formatEpochSeconds(time)) }
         self.endObject()
     }
 
-    private mutating func write(_ restore: RestoreSummary) {
+    private mutating func writeRestoreSummary(_ restore: RestoreSummary) {
         self.beginObject("RestoreSummary")
-        if let backup = restore.backup { self.member("SourceBackupArn", backup) }
-        if let table = restore.table { self.member("SourceTableArn", table) }
-        self.member("RestoreDateTime", number: TimestampFormat.seconds(restore.restoreTime))
-        self.member("RestoreInProgress", true)
+        if let backup = restore.backup { self.writeMember("SourceBackupArn", backup) }
+        if let table = restore.table { self.writeMember("SourceTableArn", table) }
+        self.writeMember("RestoreDateTime", number: TimestampFormat.formatEpochSeconds(restore.restoreTime))
+        self.writeMember("RestoreInProgress", true)
         self.endObject()
     }
 
-    private mutating func write(_ archival: TableArchival) {
+    private mutating func writeArchivalSummary(_ archival: TableArchival) {
         self.beginObject("ArchivalSummary")
-        self.member("ArchivalDateTime", number: TimestampFormat.seconds(archival.beganAt))
-        self.member("ArchivalReason", TableDescription.keyInaccessibleStatus)
-        if let backup = archival.backup { self.member("ArchivalBackupArn", backup) }
+        self.writeMember("ArchivalDateTime", number: TimestampFormat.formatEpochSeconds(archival.beganAt))
+        self.writeMember("ArchivalReason", TableDescription.keyInaccessibleStatus)
+        if let backup = archival.backup { self.writeMember("ArchivalBackupArn", backup) }
         self.endObject()
     }
 
-    private mutating func write(_ stream: StreamDescription) {
+    private mutating func writeStreamSpecification(_ stream: StreamDescription) {
         self.beginObject("StreamSpecification")
-        self.member("StreamEnabled", true)
-        self.member("StreamViewType", stream.view.name)
+        self.writeMember("StreamEnabled", true)
+        self.writeMember("StreamViewType", stream.view.name)
         self.endObject()
     }
 
     /// Writes the replicas, which exclude the responding region.
-    private mutating func write(_ replicas: [ReplicaDescription], of table: TableDescription) {
-        self.member("GlobalTableVersion", Self.globalTableVersion)
-        self.objects("Replicas", replicas) { writer, replica in
-            writer.member("RegionName", replica.region)
-            if let mode = table.settingsReplication { writer.write(mode) }
+    private mutating func writeReplicas(_ replicas: [ReplicaDescription], of table: TableDescription) {
+        self.writeMember("GlobalTableVersion", Self.globalTableVersion)
+        self.writeObjectArray("Replicas", replicas) { writer, replica in
+            writer.writeMember("RegionName", replica.region)
+            if let mode = table.settingsReplication { writer.writeReplicationMode(mode) }
             if let since = replica.keyInaccessibleSince ?? replica.deniedSince {
                 let status = replica.keyInaccessibleSince == nil ? Self.denied : TableDescription.keyInaccessibleStatus
-                writer.member("ReplicaStatus", status)
-                writer.member("ReplicaInaccessibleDateTime", number: TimestampFormat.seconds(since))
+                writer.writeMember("ReplicaStatus", status)
+                writer.writeMember("ReplicaInaccessibleDateTime", number: TimestampFormat.formatEpochSeconds(since))
             } else {
-                writer.member("ReplicaStatus", APIEnums.replicaStatus.name(of: replica.status))
+                writer.writeMember("ReplicaStatus", APIEnums.replicaStatus.name(of: replica.status))
             }
-            writer.name("ReplicaArn")
-            writer.string(
-                "arn:aws:dynamodb:\(replica.region):\(OwnAccount.id):table/\(table.table)"
+            writer.writeName("ReplicaArn")
+            writer.writeString(
+                "arn:aws:dynamodb:\(replica.region):\(EmulatedAccount.id):table/\(table.table)"
             )
-            if let key = table.encryption?.arn(in: replica.region),
-                table.encryption?.isEnabled == true, KeyARN.region(of: key) == replica.region
+            if let key = table.encryption?.keyARN(in: replica.region),
+                table.encryption?.isEnabled == true, KMSKeyARN.region(of: key) == replica.region
             {
-                writer.member("KMSMasterKeyId", key)
+                writer.writeMember("KMSMasterKeyId", key)
             }
             if let text = replica.statusDescription {
-                writer.member("ReplicaStatusDescription", text)
+                writer.writeMember("ReplicaStatusDescription", text)
             }
             if let percent = replica.progressPercent {
-                writer.member("ReplicaStatusPercentProgress", String(percent))
+                writer.writeMember("ReplicaStatusPercentProgress", String(percent))
             }
             writer.writeOverrides(of: replica)
         }
@@ -165,28 +165,28 @@ extension JSONWriter {
 
     private mutating func writeOverrides(of replica: ReplicaDescription) {
         if let tableClass = replica.tableClass {
-            self.write(tableClass, as: "ReplicaTableClassSummary", since: replica.classChangedAt)
+            self.writeTableClass(tableClass, as: "ReplicaTableClassSummary", since: replica.classChangedAt)
         }
-        for reads in replica.reads where reads.index == nil { self.write(reads) }
+        for reads in replica.reads where reads.index == nil { self.writeReadOverrides(reads) }
         let isWarm = replica.status != .creating
-        if let warm = replica.warm { self.write(warm, isSet: isWarm) }
+        if let warm = replica.warm { self.writeWarmThroughput(warm, isSet: isWarm) }
         guard !replica.indexes.isEmpty else { return }
-        self.objects("GlobalSecondaryIndexes", replica.indexes) { writer, index in
-            writer.member("IndexName", index.name)
-            for reads in replica.reads where reads.index == index.name { writer.write(reads) }
-            writer.write(index.warm, isSet: isWarm)
+        self.writeObjectArray("GlobalSecondaryIndexes", replica.indexes) { writer, index in
+            writer.writeMember("IndexName", index.name)
+            for reads in replica.reads where reads.index == index.name { writer.writeReadOverrides(reads) }
+            writer.writeWarmThroughput(index.warm, isSet: isWarm)
         }
     }
 
-    private mutating func write(_ reads: ReplicaReadCapacity) {
+    private mutating func writeReadOverrides(_ reads: ReplicaReadCapacity) {
         if let units = reads.units {
             self.beginObject("ProvisionedThroughputOverride")
-            self.member("ReadCapacityUnits", units)
+            self.writeMember("ReadCapacityUnits", units)
             self.endObject()
         }
         if let unitsMax = reads.unitsMax {
             self.beginObject("OnDemandThroughputOverride")
-            self.member("MaxReadRequestUnits", unitsMax)
+            self.writeMember("MaxReadRequestUnits", unitsMax)
             self.endObject()
         }
     }

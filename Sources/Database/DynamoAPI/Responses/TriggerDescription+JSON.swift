@@ -3,55 +3,55 @@ import Primitives
 
 /// Encodes Lambda's descriptions of event source mappings.
 extension JSONWriter {
-    mutating func write(_ description: TriggerDescription) {
+    mutating func writeTriggerDescription(_ description: TriggerDescription) {
         let trigger = description.trigger
         let settings = trigger.settings
         let region = description.stream.region
-        self.member("UUID", description.id.text)
-        self.member("EventSourceMappingArn", description.arn)
-        self.member("EventSourceArn", description.stream.arn)
-        self.member("FunctionArn", settings.functionARN(in: region))
-        self.write(trigger.start)
-        self.member("State", description.state.name)
-        self.member("StateTransitionReason", "User action")
-        self.member("LastModified", number: TimestampFormat.seconds(trigger.modifiedAt))
-        self.member("BatchSize", settings.batchSize)
-        self.member("MaximumBatchingWindowInSeconds", settings.batchWindow)
-        self.member("ParallelizationFactor", settings.parallelization)
-        self.member("MaximumRetryAttempts", settings.retriesMax)
-        self.member("MaximumRecordAgeInSeconds", settings.ageMax)
-        self.member("BisectBatchOnFunctionError", settings.bisects)
-        self.member("TumblingWindowInSeconds", settings.tumblingWindow)
-        self.array(
+        self.writeMember("UUID", description.id.text)
+        self.writeMember("EventSourceMappingArn", description.arn)
+        self.writeMember("EventSourceArn", description.stream.arn)
+        self.writeMember("FunctionArn", settings.functionARN(in: region))
+        self.writeStartingPosition(trigger.start)
+        self.writeMember("State", description.state.name)
+        self.writeMember("StateTransitionReason", "User action")
+        self.writeMember("LastModified", number: TimestampFormat.formatEpochSeconds(trigger.modifiedAt))
+        self.writeMember("BatchSize", settings.batchSize)
+        self.writeMember("MaximumBatchingWindowInSeconds", settings.batchWindow)
+        self.writeMember("ParallelizationFactor", settings.parallelization)
+        self.writeMember("MaximumRetryAttempts", settings.retriesMax)
+        self.writeMember("MaximumRecordAgeInSeconds", settings.ageMax)
+        self.writeMember("BisectBatchOnFunctionError", settings.bisects)
+        self.writeMember("TumblingWindowInSeconds", settings.tumblingWindow)
+        self.writeArray(
             "FunctionResponseTypes",
             settings.reportsFailures ? ["ReportBatchItemFailures"] : []
-        ) { $0.string($1) }
+        ) { $0.writeString($1) }
         self.beginObject("DestinationConfig")
         self.beginObject("OnFailure")
         if let name = settings.onFailure {
-            self.member("Destination", name.functionARN(in: region))
+            self.writeMember("Destination", name.functionARN(in: region))
         }
         self.endObject()
         self.endObject()
-        if let arn = settings.filterKey { self.member("KMSKeyArn", arn) }
+        if let arn = settings.filterKey { self.writeMember("KMSKeyArn", arn) }
         if !settings.metrics.isEmpty {
             self.beginObject("MetricsConfig")
-            self.array("Metrics", settings.metrics) { $0.string($1) }
+            self.writeArray("Metrics", settings.metrics) { $0.writeString($1) }
             self.endObject()
         }
         guard !settings.filters.isEmpty else { return }
         self.beginObject("FilterCriteria")
-        self.objects("Filters", settings.filters) { $0.member("Pattern", $1.text) }
+        self.writeObjectArray("Filters", settings.filters) { $0.writeMember("Pattern", $1.text) }
         self.endObject()
     }
 
-    private mutating func write(_ start: Trigger.Start) {
+    private mutating func writeStartingPosition(_ start: Trigger.StartingPosition) {
         switch start {
-        case .trimHorizon: self.member("StartingPosition", "TRIM_HORIZON")
-        case .latest: self.member("StartingPosition", "LATEST")
+        case .trimHorizon: self.writeMember("StartingPosition", "TRIM_HORIZON")
+        case .latest: self.writeMember("StartingPosition", "LATEST")
         case .time(let time):
-            self.member("StartingPosition", "AT_TIMESTAMP")
-            self.member("StartingPositionTimestamp", number: TimestampFormat.seconds(time))
+            self.writeMember("StartingPosition", "AT_TIMESTAMP")
+            self.writeMember("StartingPositionTimestamp", number: TimestampFormat.formatEpochSeconds(time))
         }
     }
 }
@@ -60,7 +60,7 @@ extension String {
     /// Converts a function name to its ARN; a URL or an ARN is returned unchanged.
     func functionARN(in region: String) -> String {
         guard !self.contains("://"), !self.hasPrefix("arn:") else { return self }
-        return "arn:aws:lambda:\(region):\(OwnAccount.id):function:\(self)"
+        return "arn:aws:lambda:\(region):\(EmulatedAccount.id):function:\(self)"
     }
 }
 

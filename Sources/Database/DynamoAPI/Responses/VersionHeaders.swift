@@ -20,30 +20,30 @@ public enum VersionHeaders {
     private static let lineBytesMax = 14 * 1_024
 
     /// Returns the header lines, each preceded by CR LF, or nothing if there is no version.
-    public static func lines(of version: ItemVersionInfo?) -> [UInt8] {
+    public static func encodeHeaders(for version: ItemVersionInfo?) -> [UInt8] {
         guard let version else { return [] }
         var out: [UInt8] = []
         out.reserveCapacity(160)
-        self.append("\r\nx-atoll-stamp: ", version.timestamp, to: &out)
-        self.append("\r\nx-atoll-write: ", version.write, to: &out)
-        self.append("\r\nx-atoll-previous-stamp: ", version.previousTimestamp, to: &out)
-        self.append("\r\nx-atoll-previous-write: ", version.previousWrite, to: &out)
+        self.appendTimestampHeader("\r\nx-atoll-stamp: ", version.timestamp, to: &out)
+        self.appendWriteIDHeader("\r\nx-atoll-write: ", version.write, to: &out)
+        self.appendTimestampHeader("\r\nx-atoll-previous-stamp: ", version.previousTimestamp, to: &out)
+        self.appendWriteIDHeader("\r\nx-atoll-previous-write: ", version.previousWrite, to: &out)
         return out
     }
 
     /// Returns the header lines for a response; transaction responses carry their own versions.
-    public static func lines(of response: OperationResponse, _ version: ItemVersionInfo?) -> [UInt8] {
-        if case .transactGetItems(let result) = response { return self.line(of: result.versions) }
-        if case .transactWriteItems(let result) = response { return self.line(of: result.versions) }
-        return self.lines(of: version)
+    public static func encodeHeaders(for response: OperationResponse, version: ItemVersionInfo?) -> [UInt8] {
+        if case .transactGetItems(let result) = response { return self.encodeTransactionHeader(result.versions) }
+        if case .transactWriteItems(let result) = response { return self.encodeTransactionHeader(result.versions) }
+        return self.encodeHeaders(for: version)
     }
 
-    public static func lines(of error: ServiceError) -> [UInt8] {
+    public static func encodeHeaders(for error: ServiceError) -> [UInt8] {
         let versions = error.reasons.map(\.version)
-        return versions.contains { $0 != nil } ? self.line(of: versions) : self.lines(of: error.version)
+        return versions.contains { $0 != nil } ? self.encodeTransactionHeader(versions) : self.encodeHeaders(for: error.version)
     }
 
-    private static func append(_ name: String, _ timestamp: HybridTimestamp?, to out: inout [UInt8]) {
+    private static func appendTimestampHeader(_ name: String, _ timestamp: HybridTimestamp?, to out: inout [UInt8]) {
         guard let timestamp else { return }
         out.append(contentsOf: name.utf8)
         out.append(contentsOf: "\(timestamp.time).\(timestamp.region.rank)".utf8)
@@ -51,15 +51,15 @@ public enum VersionHeaders {
 
     /// Appends a write ID only if it is printable, so that a client's `w` value cannot end the
     /// line.
-    private static func append(_ name: String, _ write: [UInt8]?, to out: inout [UInt8]) {
+    private static func appendWriteIDHeader(_ name: String, _ write: [UInt8]?, to out: inout [UInt8]) {
         guard let write, !write.isEmpty, write.count <= Self.writeBytesMax,
-            write.allSatisfy(Self.isVisible)
+            write.allSatisfy(Self.isVisibleASCII)
         else { return }
         out.append(contentsOf: name.utf8)
         out.append(contentsOf: write)
     }
 
-    private static func isVisible(_ byte: UInt8) -> Bool { byte > 0x20 && byte < 0x7F }
+    private static func isVisibleASCII(_ byte: UInt8) -> Bool { byte > 0x20 && byte < 0x7F }
 }
 
 // MARK: Transactions
@@ -70,33 +70,33 @@ extension VersionHeaders {
     private static let comma = UInt8(ascii: ",")
     private static let percent = UInt8(ascii: "%")
 
-    private static func line(of versions: [ItemVersionInfo?]) -> [UInt8] {
+    private static func encodeTransactionHeader(_ versions: [ItemVersionInfo?]) -> [UInt8] {
         guard !versions.isEmpty else { return [] }
-        let line = self.line(of: versions, hasWrites: true)
-        return line.count <= self.lineBytesMax ? line : self.line(of: versions, hasWrites: false)
+        let line = self.encodeTransactionHeader(versions, hasWrites: true)
+        return line.count <= self.lineBytesMax ? line : self.encodeTransactionHeader(versions, hasWrites: false)
     }
 
-    private static func line(of versions: [ItemVersionInfo?], hasWrites: Bool) -> [UInt8] {
+    private static func encodeTransactionHeader(_ versions: [ItemVersionInfo?], hasWrites: Bool) -> [UInt8] {
         var out = Array("\r\nx-atoll-versions: ".utf8)
         for (index, version) in versions.enumerated() {
             if index > 0 { out.append(self.comma) }
-            self.append(version?.timestamp, to: &out)
+            self.appendTimestampField(version?.timestamp, to: &out)
             out.append(self.slash)
-            self.append(hasWrites ? version?.write : nil, to: &out)
+            self.appendWriteIDField(hasWrites ? version?.write : nil, to: &out)
             out.append(self.slash)
-            self.append(version?.previousTimestamp, to: &out)
+            self.appendTimestampField(version?.previousTimestamp, to: &out)
             out.append(self.slash)
-            self.append(hasWrites ? version?.previousWrite : nil, to: &out)
+            self.appendWriteIDField(hasWrites ? version?.previousWrite : nil, to: &out)
         }
         return out
     }
 
-    private static func append(_ timestamp: HybridTimestamp?, to out: inout [UInt8]) {
+    private static func appendTimestampField(_ timestamp: HybridTimestamp?, to out: inout [UInt8]) {
         if timestamp == nil { out.append(self.absent) }
-        self.append("", timestamp, to: &out)
+        self.appendTimestampHeader("", timestamp, to: &out)
     }
 
-    private static func append(_ write: [UInt8]?, to out: inout [UInt8]) {
+    private static func appendWriteIDField(_ write: [UInt8]?, to out: inout [UInt8]) {
         guard let write, !write.isEmpty, write.count <= self.writeBytesMax else {
             out.append(self.absent)
             return
@@ -105,7 +105,7 @@ extension VersionHeaders {
         var reserved = [self.comma, self.slash, self.percent]
         if write.count == 1 { reserved.append(self.absent) }
         for byte in write {
-            if self.isVisible(byte), !reserved.contains(byte) {
+            if self.isVisibleASCII(byte), !reserved.contains(byte) {
                 out.append(byte)
             } else {
                 out += [self.percent, digits[Int(byte >> 4)], digits[Int(byte & 15)]]
@@ -114,11 +114,11 @@ extension VersionHeaders {
     }
 
     /// Parses an `x-atoll-versions` value, or returns nil if it is malformed.
-    public static func entries(in value: ArraySlice<UInt8>) -> [VersionHeaderEntry]? {
+    public static func parseEntries(in value: ArraySlice<UInt8>) -> [VersionHeaderEntry]? {
         var entries: [VersionHeaderEntry] = []
         for text in value.split(separator: self.comma, omittingEmptySubsequences: false) {
             let parts = text.split(separator: self.slash, omittingEmptySubsequences: false)
-                .compactMap(self.unescaped)
+                .compactMap(self.percentDecoded)
             guard parts.count == 4 else { return nil }
             entries.append(
                 VersionHeaderEntry(
@@ -132,7 +132,7 @@ extension VersionHeaders {
         return entries
     }
 
-    private static func unescaped(_ text: ArraySlice<UInt8>) -> [UInt8]? {
+    private static func percentDecoded(_ text: ArraySlice<UInt8>) -> [UInt8]? {
         if text.elementsEqual([self.absent]) { return [] }
         var bytes: [UInt8] = []
         var rest = text
@@ -141,8 +141,8 @@ extension VersionHeaders {
                 bytes.append(byte)
                 continue
             }
-            guard let high = rest.popFirst().flatMap(HexDigit.value),
-                let low = rest.popFirst().flatMap(HexDigit.value)
+            guard let high = rest.popFirst().flatMap(HexDigit.parse),
+                let low = rest.popFirst().flatMap(HexDigit.parse)
             else { return nil }
             bytes.append(UInt8(high << 4 | low))
         }

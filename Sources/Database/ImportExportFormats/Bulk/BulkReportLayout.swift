@@ -5,7 +5,7 @@ import JSON
 /// The S3 keys and line formats of a bulk put's reports.
 public struct BulkReportLayout: Sendable {
     /// `OutputType`.
-    public enum Report: String, CaseIterable, Sendable {
+    public enum ReportKind: String, CaseIterable, Sendable {
         case errors = "ERROR"
         case conditions = "CONDITION_CHECK_FAILURE"
     }
@@ -25,13 +25,13 @@ public struct BulkReportLayout: Sendable {
     public init(arn: String, prefix: String?, inputBucket: String) {
         let account = arn.split(separator: ":").dropFirst(4).first ?? ""
         let id = arn.split(separator: "/").last ?? ""
-        self.folder = "\(ExportLayout.root(prefix))BulkOperation/\(account):\(id)"
+        self.folder = "\(ExportLayout.rootKeyPrefix(prefix))BulkOperation/\(account):\(id)"
         self.inputBucket = inputBucket
     }
 
     public var manifestKey: String { self.folder + "/manifest-files.json" }
 
-    public func key(of report: Report, number: Int) -> String {
+    public func reportObjectKey(of report: ReportKind, number: Int) -> String {
         let kind = report == .errors ? "errors" : "condition-check-failures"
         return
             "\(self.folder)-0/output/\(kind)/output-\(String(100_000 + number).dropFirst()).json.gz"
@@ -40,7 +40,7 @@ public struct BulkReportLayout: Sendable {
     /// Returns the manifest line for an object whose first `records` records were processed.
     public func manifestLine(key: String, status: Status, records: Int, etag: String) -> [UInt8] {
         let line: JSONValue = [
-            "inputSourceArn": .string(self.arn(key)),
+            "inputSourceArn": .string(self.inputObjectARN(key)),
             "fileProcessingStatus": .string(status.rawValue),
             "processedRanges": records == 0 ? [] : [[0, .integer(records - 1)]],
             "etag": .string(etag),
@@ -49,16 +49,16 @@ public struct BulkReportLayout: Sendable {
     }
 
     /// Returns a report line; `index` is nil for an error that aborts the entire object.
-    public func reportLine(key: String, index: Int?, message: String, new: Item?, old: Item?)
+    public func formatReportLine(key: String, index: Int?, message: String, new: Item?, old: Item?)
         -> [UInt8]
     {
         var line = JSONWriter()
         line.beginObject()
         line.beginObject("itemLocation")
-        line.member("inputSourceArn", self.arn(key))
-        if let index { line.member("itemIndex", index) }
+        line.writeMember("inputSourceArn", self.inputObjectARN(key))
+        if let index { line.writeMember("itemIndex", index) }
         line.endObject()
-        line.array("errorMessages", [message]) { $0.string($1) }
+        line.writeArray("errorMessages", [message]) { $0.writeString($1) }
         for (name, image): (StaticString, Item?) in [("newImage", new), ("oldImage", old)] {
             guard let image else { continue }
             line.beginObject(name)
@@ -69,5 +69,5 @@ public struct BulkReportLayout: Sendable {
         return line.bytes + [.lineFeed]
     }
 
-    private func arn(_ key: String) -> String { "arn:aws:s3:::\(self.inputBucket)/\(key)" }
+    private func inputObjectARN(_ key: String) -> String { "arn:aws:s3:::\(self.inputBucket)/\(key)" }
 }

@@ -13,11 +13,11 @@ public struct ExportFilter: Sendable {
         guard let specification else { return }
         var values: Item?
         if let json = specification["ExpressionAttributeValues"], json != .null {
-            values = try ItemJSON.read(json.serialized())
+            values = try ItemJSON.parseItem(json.serialized())
         }
-        let selection: KeySelection?
+        let selection: QueryKeyRange?
         do throws(ExpressionError) {
-            selection = try self.parse(specification, values, schema)
+            selection = try self.parseExpressions(specification, values: values, schema: schema)
         } catch {
             throw .validation(error.message)
         }
@@ -33,11 +33,11 @@ public struct ExportFilter: Sendable {
         }
     }
 
-    private mutating func parse(_ specification: JSONValue, _ values: Item?, _ schema: KeySchema)
-        throws(ExpressionError) -> KeySelection?
+    private mutating func parseExpressions(_ specification: JSONValue, values: Item?, schema: KeySchema)
+        throws(ExpressionError) -> QueryKeyRange?
     {
         func text(_ name: String) -> [UInt8]? { specification[name]?.string.map { Array($0.utf8) } }
-        var names = try Substitutions(
+        var names = try ExpressionPlaceholders(
             names: specification["ExpressionAttributeNames"]?.members?.map {
                 (key: Array($0.name.utf8), name: Array(($0.value.string ?? "").utf8))
             },
@@ -50,7 +50,7 @@ public struct ExportFilter: Sendable {
             self.projection = try ProjectionExpression(parsing: text, &names)
         }
         guard let text = text("KeyConditionExpression") else { return nil }
-        return try KeyConditionExpression(parsing: text, &names).resolved(schema: schema)
+        return try KeyConditionExpression(parsing: text, &names).resolveKeyRange(schema: schema)
     }
 
     /// Whether the key condition holds: only such items are billed.
@@ -58,5 +58,5 @@ public struct ExportFilter: Sendable {
 
     public func matchesFilter(_ item: Item) -> Bool { self.filter?.evaluate(on: item) ?? true }
 
-    public func projected(_ item: Item) -> Item { self.projection?.apply(to: item) ?? item }
+    public func applyProjection(to item: Item) -> Item { self.projection?.apply(to: item) ?? item }
 }

@@ -21,7 +21,7 @@ struct IonScanner {
         return self.bytes[self.offset + ahead]
     }
 
-    /// Consumes `text` if it comes next.
+    /// Consumes `scanQuotedText` if it comes next.
     mutating func consume(_ text: StaticString) throws(FormatError) -> Bool {
         for index in 0..<text.utf8CodeUnitCount {
             guard try self.peek(index) == text.utf8Start[index] else { return false }
@@ -30,7 +30,7 @@ struct IonScanner {
         return true
     }
 
-    /// Skips whitespace and comments, then consumes `text` if it comes next.
+    /// Skips whitespace and comments, then consumes `scanQuotedText` if it comes next.
     mutating func consumeToken(_ text: StaticString) throws(FormatError) -> Bool {
         try self.skipSpace()
         return try self.consume(text)
@@ -71,24 +71,24 @@ struct IonScanner {
     }
 
     /// A string, short or long; nil if none comes next.
-    mutating func string() throws(FormatError) -> [UInt8]? {
-        if try self.consume("\"") { return try self.text(upTo: "\"") }
+    mutating func scanString() throws(FormatError) -> [UInt8]? {
+        if try self.consume("\"") { return try self.scanQuotedText(upTo: "\"") }
         var joined: [UInt8]?
         while try self.consumeToken("\'\'\'") {
-            let text = try self.text(upTo: "\'\'\'")
+            let text = try self.scanQuotedText(upTo: "\'\'\'")
             if joined == nil { joined = text } else { joined? += text }
         }
         return joined
     }
 
     /// A symbol, with or without quotes; nil if none comes next.
-    mutating func symbol() throws(FormatError) -> [UInt8]? {
-        if try self.consume("'") { return try self.text(upTo: "'") }
+    mutating func scanSymbol() throws(FormatError) -> [UInt8]? {
+        if try self.consume("'") { return try self.scanQuotedText(upTo: "'") }
         let first = try self.peek()
         return first.isIdentifierByte && !first.isDigit ? try self.consume { $0.isIdentifierByte } : nil
     }
 
-    private mutating func text(upTo end: StaticString) throws(FormatError) -> [UInt8] {
+    private mutating func scanQuotedText(upTo end: StaticString) throws(FormatError) -> [UInt8] {
         var text: [UInt8] = []
         let closing = end.utf8Start[0]
         while true {
@@ -101,7 +101,7 @@ struct IonScanner {
             let byte = try self.peek()
             self.offset += 1
             if byte == .backslash {
-                if let scalar = try self.escape() { text += scalar.utf8 }
+                if let scalar = try self.scanEscape() { text += scalar.utf8 }
             } else if end.utf8CodeUnitCount == 1 {
                 throw FormatError("Unterminated string at the end of a line")
             } else if byte == .carriageReturn {
@@ -115,16 +115,16 @@ struct IonScanner {
     }
 
     /// Reads the escape after a backslash; returns nil for a line continuation.
-    private mutating func escape() throws(FormatError) -> Unicode.Scalar? {
+    private mutating func scanEscape() throws(FormatError) -> Unicode.Scalar? {
         if try self.consumeLineEnding() { return nil }
         let letter = Unicode.Scalar(try self.peek())
         self.offset += 1
         var code: UInt32
         switch letter {
         case "\"", "'", "\\", "/", "?": return letter
-        case "x": code = try self.hexadecimal(2)
-        case "u": code = try self.hexadecimal(4)
-        case "U": code = try self.hexadecimal(8)
+        case "x": code = try self.scanHexDigits(2)
+        case "u": code = try self.scanHexDigits(4)
+        case "U": code = try self.scanHexDigits(8)
         default:
             guard let control = IonWriter.controls.first(where: { $0.letter == letter }) else {
                 throw FormatError("Unknown escape in a string")
@@ -132,7 +132,7 @@ struct IonScanner {
             return Unicode.Scalar(control.byte)
         }
         if (0xD800..<0xDC00).contains(code), try self.consume("\\u") {
-            let low = try self.hexadecimal(4) &- 0xDC00
+            let low = try self.scanHexDigits(4) &- 0xDC00
             if low < 0x400 { code = 0x10000 + (code - 0xD800) << 10 + low }
         }
         guard let scalar = Unicode.Scalar(code) else {
@@ -141,10 +141,10 @@ struct IonScanner {
         return scalar
     }
 
-    private mutating func hexadecimal(_ count: Int) throws(FormatError) -> UInt32 {
+    private mutating func scanHexDigits(_ count: Int) throws(FormatError) -> UInt32 {
         var code: UInt32 = 0
         for _ in 0..<count {
-            guard let digit = HexDigit.value(try self.peek()) else {
+            guard let digit = HexDigit.parse(try self.peek()) else {
                 throw FormatError("Unknown escape in a string")
             }
             code = code << 4 | UInt32(digit)

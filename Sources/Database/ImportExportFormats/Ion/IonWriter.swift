@@ -9,7 +9,7 @@ enum IonWriter {
     ]
     private static let keywords = ["null", "true", "false", "nan"].map { Array($0.utf8)[...] }
 
-    static func append(_ entries: PackedEntries, to out: inout [UInt8]) {
+    static func appendStruct(_ entries: PackedMapEntries, to out: inout [UInt8]) {
         out.append(UInt8(ascii: "{"))
         for (index, entry) in entries.enumerated() {
             if index > 0 { out.append(UInt8(ascii: ",")) }
@@ -35,7 +35,7 @@ enum IonWriter {
         case .null: out += "null".utf8
         case .bool: out += (value.bool == true ? "true" : "false").utf8
         case .number, .string, .binary: self.appendScalar(value.bytes[value.payload], value.type, &out)
-        case .map: self.append(value.entries, to: &out)
+        case .map: self.appendStruct(value.entries, to: &out)
         case .list:
             out.append(UInt8(ascii: "["))
             for (index, element) in value.elements.enumerated() {

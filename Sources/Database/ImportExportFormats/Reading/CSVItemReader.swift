@@ -15,7 +15,7 @@ struct CSVItemReader {
     private let keys: [KeyAttribute]
     /// In the order of their names, which is that of an item.
     private var columns: [Column] = []
-    private var writer = ValueWriter()
+    private var writer = PackedValueWriter()
 
     init(delimiter: UInt8, header: [[UInt8]]?, keys: [KeyAttribute]) {
         self.reader = CSVReader(delimiter: delimiter)
@@ -26,7 +26,7 @@ struct CSVItemReader {
     mutating func next() throws(FormatError) -> InputRecord? {
         while let row = try self.reader.next() {
             if self.columns.isEmpty {
-                self.columns = try self.columns(named: self.header ?? row)
+                self.columns = try self.makeColumns(named: self.header ?? row)
                 if self.header == nil { continue }
             }
             guard row.count == self.columns.count else {
@@ -35,7 +35,7 @@ struct CSVItemReader {
                 )
             }
             do throws(FormatError) {
-                return .put(PutRecord(try self.item(row)))
+                return .put(PutRecord(try self.makeItem(from: row)))
             } catch {
                 self.writer.reset()
                 return .rejected(error.message)
@@ -44,7 +44,7 @@ struct CSVItemReader {
         return nil
     }
 
-    private func columns(named names: [[UInt8]]) throws(FormatError) -> [Column] {
+    private func makeColumns(named names: [[UInt8]]) throws(FormatError) -> [Column] {
         guard names.allSatisfy({ (1...ItemLimits.attributeNameBytesMax).contains($0.count) }) else {
             throw FormatError("A name in the header is empty or too long")
         }
@@ -55,20 +55,20 @@ struct CSVItemReader {
             let type = self.keys.first { $0.name == name }?.type
             return Column(name: name, position: position, type: type ?? .string)
         }
-        return columns.sorted { ByteOrder.isLess($0.name, $1.name) }
+        return columns.sorted { ByteComparison.isLess($0.name, $1.name) }
     }
 
-    private mutating func item(_ row: [[UInt8]]) throws(FormatError) -> Item {
+    private mutating func makeItem(from row: [[UInt8]]) throws(FormatError) -> Item {
         self.writer.beginItem()
         for column in self.columns where !row[column.position].isEmpty {
             let field = row[column.position]
-            self.writer.name(column.name)
+            self.writer.writeName(column.name)
             switch column.type {
             case .string:
-                self.writer.string(field)
+                self.writer.writeString(field)
             case .number:
                 do throws(NumberError) {
-                    self.writer.number(try DecimalNumber(text: field))
+                    self.writer.writeNumber(try DecimalNumber(text: field))
                 } catch {
                     throw Self.fieldError(error.message, column)
                 }
@@ -76,7 +76,7 @@ struct CSVItemReader {
                 guard let bytes = field.withUnsafeBytes({ try? Base64.decode($0) }) else {
                     throw Self.fieldError("Expected a binary value in base64", column)
                 }
-                self.writer.binary(bytes)
+                self.writer.writeBinary(bytes)
             }
         }
         do throws(ValueError) {

@@ -3,7 +3,7 @@
 /// Lines may end with LF alone, and empty lines are skipped. After an error, parsing resumes on the
 /// next line.
 public struct CSVReader {
-    private enum Row {
+    private enum RowParseResult {
         case complete([[UInt8]], end: Int)
         case incomplete
         case malformed(String, at: Int)
@@ -19,7 +19,7 @@ public struct CSVReader {
     public mutating func append(_ bytes: [UInt8]) { self.input.append(bytes) }
 
     /// No more will be appended.
-    public mutating func finish() { self.input.finish() }
+    public mutating func finishInput() { self.input.finishInput() }
 
     /// The fields of the next row, as UTF-8; nil when more is needed or all is read.
     public mutating func next() throws(FormatError) -> [[UInt8]]? {
@@ -37,7 +37,7 @@ public struct CSVReader {
                 self.input.skipLine(from: start)
                 throw FormatError("A quoted field has no closing quote")
             case .incomplete:
-                try self.input.awaitMore()
+                try self.input.requestMoreInput()
                 return nil
             case .malformed(let message, let index):
                 self.input.skipLine(from: index)
@@ -51,7 +51,7 @@ public struct CSVReader {
         (try? UTF8Span(validating: bytes.span)) != nil
     }
 
-    private func parseRow(_ bytes: UnsafeBufferPointer<UInt8>, from start: Int) -> Row {
+    private func parseRow(_ bytes: UnsafeBufferPointer<UInt8>, from start: Int) -> RowParseResult {
         var fields: [[UInt8]] = []
         var index = start
         while index < bytes.count {

@@ -32,7 +32,7 @@ public struct ImportItemValidator: Sendable {
             throw .invalidItemKey(error)
         }
         do throws(IndexKeyError) {
-            for index in self.indexes { try index.check(item) }
+            for index in self.indexes { try index.validateKeys(of: item) }
         } catch {
             throw .invalidIndexKey(error, isComputed: false, isUpdate: false)
         }

@@ -40,7 +40,7 @@ struct InputBuffer {
         if self.isSkippingLine { self.skipLine(from: self.start) }
     }
 
-    mutating func finish() {
+    mutating func finishInput() {
         self.isFinished = true
         self.append([.lineFeed])
     }
@@ -65,7 +65,7 @@ struct InputBuffer {
     }
 
     /// Records that the next record is incomplete, or throws if it is already too long.
-    mutating func awaitMore() throws(FormatError) {
+    mutating func requestMoreInput() throws(FormatError) {
         let pending = self.bytes.count - self.start
         guard pending <= Self.recordBytesMax else {
             self.skipLine(from: self.start)

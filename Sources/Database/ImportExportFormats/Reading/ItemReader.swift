@@ -50,9 +50,9 @@ public struct ItemReader {
     }
 
     /// No more will be appended.
-    public mutating func finish() {
-        self.records?.input.finish()
-        self.rows?.reader.finish()
+    public mutating func finishInput() {
+        self.records?.input.finishInput()
+        self.rows?.reader.finishInput()
     }
 
     /// Returns the next record, or nil if more input is needed or the file has ended.

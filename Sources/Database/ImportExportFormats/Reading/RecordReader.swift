@@ -8,7 +8,7 @@ import JSON
 /// formats are validated like requests.
 struct RecordReader {
     /// The result of one parse attempt.
-    private enum Outcome {
+    private enum ParseResult {
         /// A record, or nil for a separator.
         case read(InputRecord?, end: Int)
         /// With more bytes it may be a record.
@@ -31,7 +31,7 @@ struct RecordReader {
                 if let record { return record }
             case .incomplete(let error):
                 guard !self.input.isFinished else { throw error }
-                try self.input.awaitMore()
+                try self.input.requestMoreInput()
                 return nil
             case .malformed(let error):
                 throw error
@@ -40,7 +40,7 @@ struct RecordReader {
         return nil
     }
 
-    private func parseNext(_ bytes: UnsafeBufferPointer<UInt8>) -> Outcome {
+    private func parseNext(_ bytes: UnsafeBufferPointer<UInt8>) -> ParseResult {
         let start = self.input.start
         if bytes[start].isSpace {
             return .read(nil, end: bytes[start...].firstIndex { !$0.isSpace } ?? bytes.count)
@@ -48,7 +48,7 @@ struct RecordReader {
         if self.isIon { return Self.parseIon(bytes, from: start) }
         var json = JSONReader(bytes, at: start)
         do throws(FormatError) {
-            let record = try Self.record(&json)
+            let record = try Self.parseRecord(&json)
             return .read(record, end: json.offset)
         } catch {
             // No token of JSON goes on over the end of a line.
@@ -57,12 +57,12 @@ struct RecordReader {
         }
     }
 
-    private static func parseIon(_ bytes: UnsafeBufferPointer<UInt8>, from start: Int) -> Outcome {
-        var ion = IonTranslator(bytes, at: start)
+    private static func parseIon(_ bytes: UnsafeBufferPointer<UInt8>, from start: Int) -> ParseResult {
+        var ion = IonToJSONTranslator(bytes, at: start)
         do throws(FormatError) {
-            let record = try ion.next()?.withUnsafeBufferPointer { (text) throws(FormatError) in
+            let record = try ion.translateNextRecord()?.withUnsafeBufferPointer { (text) throws(FormatError) in
                 var json = JSONReader(text)
-                return try Self.record(&json)
+                return try Self.parseRecord(&json)
             }
             return .read(record, end: ion.scanner.offset)
         } catch {
@@ -70,25 +70,25 @@ struct RecordReader {
         }
     }
 
-    private static func record(_ json: inout JSONReader) throws(FormatError) -> InputRecord {
+    private static func parseRecord(_ json: inout JSONReader) throws(FormatError) -> InputRecord {
         var record = PutRecord(Item())
         var hasItem = false
         var rejection: String?
         do {
             try json.beginObject()
             while let name = try json.nextName() {
-                if json.isText(name, "Item"), !hasItem {
+                if json.stringEquals(name, "Item"), !hasItem {
                     hasItem = true
-                    if let item = try self.item(&json, &rejection) { record.item = item }
-                } else if json.isText(name, "ConditionExpression") {
-                    let text = try json.string()
+                    if let item = try self.parseItem(&json, rejection: &rejection) { record.item = item }
+                } else if json.stringEquals(name, "ConditionExpression") {
+                    let text = try json.readString()
                     record.condition = json.bytes(of: text)
-                } else if json.isText(name, "ExpressionAttributeNames") {
+                } else if json.stringEquals(name, "ExpressionAttributeNames") {
                     record.names = try JSONValue(reading: &json)
-                } else if json.isText(name, "ExpressionAttributeValues") {
-                    record.values = try self.item(&json, &rejection)
+                } else if json.stringEquals(name, "ExpressionAttributeValues") {
+                    record.values = try self.parseItem(&json, rejection: &rejection)
                 } else {
-                    let name = json.string(of: name).prefix(100)
+                    let name = json.decodeString(name).prefix(100)
                     throw FormatError("Unexpected top-level field '\(name)'")
                 }
             }
@@ -99,11 +99,11 @@ struct RecordReader {
         return rejection.map { .rejected($0) } ?? .put(record)
     }
 
-    private static func item(_ json: inout JSONReader, _ rejection: inout String?) throws(FormatError)
+    private static func parseItem(_ json: inout JSONReader, rejection: inout String?) throws(FormatError)
         -> Item?
     {
         do throws(ServiceError) {
-            return try ItemJSON.read(&json)
+            return try ItemJSON.readItem(&json)
         } catch {
             guard error.kind == .validation else {
                 // An offset would be one in the buffer, not in the file.

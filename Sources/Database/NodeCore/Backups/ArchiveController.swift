@@ -19,7 +19,7 @@ public struct ArchiveReport: Equatable, Sendable {
     /// The partitions that cover the table's keys, according to the local catalog.
     public var partitions: [PartitionID] = []
     /// The watermark of each partition that a copy of the local store would contain.
-    public var held: [PartitionID: WallTime] = [:]
+    public var watermarks: [PartitionID: WallTime] = [:]
     /// The reason why the backup store rejects a local leader's block.
     public var failure: String?
     /// Whether a leader here cannot confirm that it has all acknowledged writes of an MRSC table.
@@ -28,34 +28,34 @@ public struct ArchiveReport: Equatable, Sendable {
 
 /// Drives the archive readers of the partitions that this node leads.
 enum ArchiveController {
-    static func handle(
+    static func handleEvent(
         _ event: ArchiveEvent,
         _ catalog: Catalog,
-        _ groups: GroupTable,
-        _ turn: inout Turn
+        _ groups: RaftReplicaRegistry,
+        _ turn: inout EventLoopContext
     ) {
         switch event {
         case .written(let partition, let sequence, let failure):
             groups[partition: partition]?.handleArchiveWritten(sequence, failure: failure, &turn)
         case .wanted(let archive, let time):
-            guard let table = self.table(of: archive, catalog) else { return }
+            guard let table = self.findTable(withArchive: archive, in: catalog) else { return }
             // A future time would keep raising the watermark until that time arrives.
             let wanted = min(time, turn.clocks.unskewed)
             for partition in catalog.raftGroups(of: table) {
-                groups[partition: partition.id]?.advanceWatermark(requested: wanted, &turn)
+                groups[partition: partition.id]?.advanceArchiveWatermark(requested: wanted, &turn)
             }
         }
     }
 
-    static func tick(_ groups: GroupTable, _ turn: inout Turn) {
-        for case let group? in groups.partitions where group.isArchived { group.advanceWatermark(&turn) }
+    static func advanceWatermarks(_ groups: RaftReplicaRegistry, _ turn: inout EventLoopContext) {
+        for case let group? in groups.partitions where group.isArchived { group.advanceArchiveWatermark(&turn) }
     }
 
     /// Returns progress reports for the catalog leader on tables being loaded or deleted.
-    static func reports(
+    static func makeProgressReports(
         _ catalog: Catalog,
-        _ groups: GroupTable,
-        _ turn: borrowing Turn
+        _ groups: RaftReplicaRegistry,
+        _ turn: borrowing EventLoopContext
     ) -> [Message] {
         let region = turn.settings.region
         var messages: [Message] = []
@@ -69,11 +69,11 @@ enum ArchiveController {
                 let isLoaded = table.options.load != nil
                 let isDone =
                     isLoaded
-                    ? !group.lineage.awaitsIndexes && group.hasIndexed(table.options.globals.map(\.id))
+                    ? !group.lineage.awaitsIndexes && group.hasIndexedInitialLoad(table.options.globals.map(\.id))
                     : group.hasArchivedAll
                 guard isDone else { continue }
-                let progress: PartitionReport.Progress = isLoaded ? .indexed : .archived
-                let report = PartitionReport(progress, group.id, in: region, at: table.createdAt)
+                let progress: PartitionProgressReport.Progress = isLoaded ? .indexed : .archived
+                let report = PartitionProgressReport(progress, group.id, in: region, at: table.createdAt)
                 messages.append(.partitionReport(table.id, report))
             }
         }
@@ -81,23 +81,23 @@ enum ArchiveController {
     }
 
     /// Returns an archive's progress, or nil if no table in the local catalog has that archive.
-    static func report(on archive: UInt64, _ catalog: Catalog, _ groups: GroupTable)
+    static func makeArchiveReport(on archive: UInt64, _ catalog: Catalog, _ groups: RaftReplicaRegistry)
         -> ArchiveReport?
     {
-        guard let table = self.table(of: archive, catalog) else { return nil }
+        guard let table = self.findTable(withArchive: archive, in: catalog) else { return nil }
         var report = ArchiveReport(partitions: catalog.partitions(of: table).map(\.id))
         for partition in catalog.raftGroups(of: table) {
             guard let group = groups[partition: partition.id], !group.isInstalling,
                 group.partition.archiving.id == archive
             else { continue }
-            if group.ownsKeys { report.held[group.id] = group.partition.archiving.watermark }
+            if group.ownsKeys { report.watermarks[group.id] = group.partition.archiving.watermark }
             report.failure = report.failure ?? group.archiveFailure
             if group.archiveLacksQuorum { report.lacksQuorum = true }
         }
         return report
     }
 
-    private static func table(of archive: UInt64, _ catalog: Catalog) -> TableID? {
+    private static func findTable(withArchive archive: UInt64, in catalog: Catalog) -> TableID? {
         catalog.tables.first { $0.options.archive?.id == archive }?.id
     }
 }

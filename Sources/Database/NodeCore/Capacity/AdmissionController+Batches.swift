@@ -13,21 +13,21 @@ extension AdmissionController {
     /// Reads keys until one is throttled or the response reaches its size limit.
     ///
     /// The coordinator requests the remaining keys again.
-    mutating func read(
+    mutating func admitBatchRead(
         _ keys: [[UInt8]],
         isConsistent: Bool,
         _ group: PartitionReplica,
         _ catalog: Catalog,
-        _ turn: inout Turn
-    ) -> WorkResult {
+        _ turn: inout EventLoopContext
+    ) -> PartitionWorkResult {
         var items: [[UInt8]?] = []
         items.reserveCapacity(keys.count)
         var bytes = 0
         for packed in keys where bytes < NodeLimits.batchReadBytes {
             let key = ItemKey(trusted: packed)
-            if let rejection = self.rejection(.read, at: key, group, catalog, now: turn.now) {
+            if let rejection = self.findRejection(.read, at: key, group, catalog, now: turn.now) {
                 guard items.isEmpty else { break }
-                return self.reject(keys.map { ItemKey(trusted: $0) }, rejection, group)
+                return self.throttleKeys(keys.map { ItemKey(trusted: $0) }, rejection, group)
             }
             let record: ItemRecord?
             do throws(StoreError) {
@@ -38,7 +38,7 @@ extension AdmissionController {
             }
             let size = record?.size ?? 0
             let halfUnits = Capacity.readHalfUnits(bytes: size, isConsistent: isConsistent)
-            self.charge(.read, halfUnits: halfUnits, at: key, group, now: turn.now)
+            self.chargeCapacity(.read, halfUnits: halfUnits, at: key, group, now: turn.now)
             items.append(record?.image)
             bytes += size
         }
@@ -46,44 +46,44 @@ extension AdmissionController {
     }
 
     /// Scans a range and charges the units that it adds to the page, which is rounded up only once.
-    mutating func scanPage(
+    mutating func admitScanPage(
         _ range: ScanRange,
         isConsistent: Bool,
         _ group: PartitionReplica,
         _ catalog: Catalog,
-        _ turn: inout Turn
-    ) -> WorkResult {
+        _ turn: inout EventLoopContext
+    ) -> PartitionWorkResult {
         // A search of a vector index takes no read units.
-        if group.partition.descriptor.entriesOf?.vector != nil { return group.scan(range, &turn) }
-        if let rejection = self.rejection(.read, at: nil, group, catalog, now: turn.now) {
-            return self.reject([nil], rejection, group)
+        if group.partition.descriptor.entriesOf?.vector != nil { return group.scanPage(range, &turn) }
+        if let rejection = self.findRejection(.read, at: nil, group, catalog, now: turn.now) {
+            return self.throttleKeys([nil], rejection, group)
         }
-        let result = group.scan(range, &turn)
+        let result = group.scanPage(range, &turn)
         guard case .page(_, _, let bytes) = result, bytes > 0 else { return result }
         let halfUnits = {
             $0 > 0 ? Capacity.readHalfUnits(bytes: $0, isConsistent: isConsistent) : 0
         }
         let before = max(0, NodeLimits.pageBytes - range.bytesMax)
         let added = halfUnits(before + bytes) - halfUnits(before)
-        if added > 0 { self.charge(.read, halfUnits: added, at: nil, group, now: turn.now) }
+        if added > 0 { self.chargeCapacity(.read, halfUnits: added, at: nil, group, now: turn.now) }
         return result
     }
 
     /// Writes until the capacity is used up; the rest is unprocessed.
-    mutating func write(
+    mutating func admitBatchWrite(
         _ writes: [RecordWrite],
         isCounted: Bool,
         _ group: PartitionReplica,
         _ catalog: Catalog,
-        _ turn: inout Turn
-    ) -> WorkReply {
+        _ turn: inout EventLoopContext
+    ) -> PartitionReply {
         let (keys, now) = (writes.map { ItemKey(trusted: $0.key) }, turn.now)
-        let first = self.firstRejection(.write, among: keys, group, catalog, now: now)
+        let first = self.findFirstRejection(.write, among: keys, group, catalog, now: now)
         if let first, first.place == 0 {
-            return WorkReply(self.reject(keys, first.rejection, group))
+            return PartitionReply(self.throttleKeys(keys, first.rejection, group))
         }
         let left = try? self.writeUnitsLeft(at: keys.first, group, for: .client, catalog, now: now)
-        let (reply, costs) = group.write(
+        let (reply, costs) = group.proposeBatchWrites(
             writes.prefix(first?.place ?? .max),
             unitsMax: left ?? 1,
             isCounted: isCounted,
@@ -95,7 +95,7 @@ extension AdmissionController {
         }
         let rest = Array(keys.dropFirst(costs.count))
         if !costs.isEmpty,
-            let next = self.firstRejection(.write, among: rest, group, catalog, now: now)
+            let next = self.findFirstRejection(.write, among: rest, group, catalog, now: now)
         {
             for key in rest { self.recordThrottle(next.rejection, at: key, group) }
         }

@@ -9,14 +9,14 @@ import Throttling
 /// Admission control for replicated changes, which use the write capacity that clients leave.
 extension AdmissionController {
     /// Returns the units available to a batch's new changes, or nil if the batch must wait.
-    mutating func unitsLeft(
+    mutating func replicationUnitsLeft(
         for batch: ChangeBatch,
         _ group: PartitionReplica,
         _ catalog: Catalog,
         now: Instant
     ) -> Int? {
         guard self.isThrottling, case .following = batch.extent,
-            let next = group.partition.firstUnresolvedKey(of: batch)
+            let next = group.partition.firstUnprocessedKey(of: batch)
         else { return .max }
         do throws(Rejection) {
             return try self.writeUnitsLeft(at: next, group, for: .replication, catalog, now: now)
@@ -33,15 +33,15 @@ extension AdmissionController {
         (try? self.writeUnitsLeft(at: nil, group, for: .replication, catalog, now: now)) != nil
     }
 
-    mutating func charge(
+    mutating func chargeReplicatedWrites(
         _ costs: [ReplicatedWriteCost],
         _ group: PartitionReplica,
         _ catalog: Catalog,
         now: Instant
     ) {
         guard !costs.isEmpty else { return }
-        let home = group.home
-        self.capacity.openAccount(home, .write, catalog, now)
+        let home = group.tableOrIndex
+        self.capacity.findOrCreateAccount(home, .write, catalog, now)
         for cost in costs {
             self.chargeWrite(
                 halfUnits: Capacity.writeHalfUnits(bytes: cost.bytes),

@@ -12,19 +12,19 @@ import Throttling
 /// Only the partition leader knows the index keys. If it never learns the outcome, the units are
 /// not charged.
 struct PreparedIndexCharges {
-    private var shares: [(id: TransactionID, partition: PartitionID, units: [IndexUnits])] = []
+    private var charges: [(id: TransactionID, partition: PartitionID, units: [IndexWriteUnits])] = []
 
-    private static let sharesMax = 1_024
+    private static let chargesMax = 1_024
 
-    mutating func add(_ units: [IndexUnits], of id: TransactionID, in partition: PartitionID) {
+    mutating func addCharges(_ units: [IndexWriteUnits], of id: TransactionID, in partition: PartitionID) {
         guard !units.isEmpty else { return }
-        if self.shares.count == Self.sharesMax { self.shares.removeFirst() }
-        self.shares.append((id, partition, units))
+        if self.charges.count == Self.chargesMax { self.charges.removeFirst() }
+        self.charges.append((id, partition, units))
     }
 
-    mutating func remove(_ id: TransactionID, in partition: PartitionID) -> [IndexUnits] {
-        let index = self.shares.lastIndex { $0.id == id && $0.partition == partition }
-        return index.map { self.shares.remove(at: $0).units } ?? []
+    mutating func takeCharges(_ id: TransactionID, in partition: PartitionID) -> [IndexWriteUnits] {
+        let index = self.charges.lastIndex { $0.id == id && $0.partition == partition }
+        return index.map { self.charges.remove(at: $0).units } ?? []
     }
 }
 
@@ -34,34 +34,34 @@ struct PreparedIndexCharges {
 /// each part were charged separately, the first could exhaust the capacity that the second needs,
 /// and every read retry would be charged again.
 extension AdmissionController {
-    mutating func perform(
+    mutating func admitTransactionWork(
         _ work: TransactionWork,
         _ group: PartitionReplica,
         _ catalog: Catalog,
-        _ turn: inout Turn
-    ) -> WorkReply {
+        _ turn: inout EventLoopContext
+    ) -> PartitionReply {
         switch work {
-        case .prepare(let share): return self.prepare(share, group, catalog, &turn)
-        case .read(let keys, tellsItems: true): return self.readItems(at: keys, group, catalog, &turn)
+        case .prepare(let share): return self.admitPrepare(share, group, catalog, &turn)
+        case .read(let keys, tellsItems: true): return self.admitTransactionRead(at: keys, group, catalog, &turn)
         case .commit(let id, _, _, _):
-            self.chargeGlobalIndexes(self.prepared.remove(id, in: group.id), catalog, now: turn.now)
-        case .cancel(let id): _ = self.prepared.remove(id, in: group.id)
+            self.chargeGlobalIndexes(self.preparedCharges.takeCharges(id, in: group.id), catalog, now: turn.now)
+        case .cancel(let id): _ = self.preparedCharges.takeCharges(id, in: group.id)
         default: break
         }
-        return group.perform(work, &turn)
+        return group.executeTransactionStep(work, &turn)
     }
 
-    private mutating func readItems(
+    private mutating func admitTransactionRead(
         at packed: [[UInt8]],
         _ group: PartitionReplica,
         _ catalog: Catalog,
-        _ turn: inout Turn
-    ) -> WorkReply {
+        _ turn: inout EventLoopContext
+    ) -> PartitionReply {
         let keys = packed.map { ItemKey(trusted: $0) }
-        if let first = self.firstRejection(.read, among: keys, group, catalog, now: turn.now) {
-            return WorkReply(self.reject(keys, first.rejection, group))
+        if let first = self.findFirstRejection(.read, among: keys, group, catalog, now: turn.now) {
+            return PartitionReply(self.throttleKeys(keys, first.rejection, group))
         }
-        let reply = group.perform(.read(keys: packed, tellsItems: true), &turn)
+        let reply = group.executeTransactionStep(.read(keys: packed, tellsItems: true), &turn)
         guard case .transaction(.observations(let observations)) = reply.result else { return reply }
         for (key, observation) in zip(keys, observations) {
             self.recordLoad(group, .read, halfUnits: observation?.halfUnits ?? 4, at: key)
@@ -69,18 +69,18 @@ extension AdmissionController {
         return reply
     }
 
-    private mutating func prepare(
-        _ share: PrepareWork,
+    private mutating func admitPrepare(
+        _ share: PrepareRequest,
         _ group: PartitionReplica,
         _ catalog: Catalog,
-        _ turn: inout Turn
-    ) -> WorkReply {
+        _ turn: inout EventLoopContext
+    ) -> PartitionReply {
         let schema = group.partition.descriptor.schema
-        let keys = share.actions.compactMap { try? $0.key(schema) }
-        let rejection = self.firstRejection(.write, among: keys, group, catalog, now: turn.now)?.rejection
-        let reply = group.perform(.prepare(share), throttle: rejection?.throttle, &turn)
+        let keys = share.actions.compactMap { try? $0.validatedKey(for: schema) }
+        let rejection = self.findFirstRejection(.write, among: keys, group, catalog, now: turn.now)?.rejection
+        let reply = group.executeTransactionStep(.prepare(share), throttle: rejection?.throttle, &turn)
         switch reply.result {
-        case .throttled: if let rejection { _ = self.reject(keys, rejection, group) }
+        case .throttled: if let rejection { _ = self.throttleKeys(keys, rejection, group) }
         case .transaction(.rejected(let responses)): self.recordLoad(group, by: responses, at: keys)
         case .transaction(.prepared(let responses)):
             self.recordLoad(group, by: responses, at: keys)
@@ -88,7 +88,7 @@ extension AdmissionController {
             if share.isOnePhase {
                 self.chargeGlobalIndexes(entries, catalog, now: turn.now)
             } else {
-                self.prepared.add(entries, of: share.transaction.id, in: group.id)
+                self.preparedCharges.addCharges(entries, of: share.transaction.id, in: group.id)
             }
         default: break
         }

@@ -16,13 +16,13 @@ struct AdmissionController {
     typealias Rejection = CapacityController.Rejection
 
     var capacity: CapacityController
-    var loadMeters: LoadMeters
+    var loadMeters: ReplicaLoadMeters
     var usage = UsageLedger()
-    var prepared = PreparedIndexCharges()
+    var preparedCharges = PreparedIndexCharges()
 
     init(_ settings: NodeSettings, now: Instant) {
         self.capacity = CapacityController(settings)
-        self.loadMeters = LoadMeters(now: now)
+        self.loadMeters = ReplicaLoadMeters(now: now)
     }
 
     var isThrottling: Bool { self.capacity.scale != nil }
@@ -33,34 +33,34 @@ struct AdmissionController {
     ///
     /// - Throws: The client's throttling error if no capacity is left.
     @inline(__always)
-    mutating func admit(
-        _ use: CapacityUse,
+    mutating func admitRequest(
+        _ use: CapacityKind,
         at key: ItemKey,
         _ group: PartitionReplica,
         _ catalog: Catalog,
         now: Instant
     ) throws(ServiceError) {
-        guard let rejection = self.rejection(use, at: key, group, catalog, now: now) else { return }
+        guard let rejection = self.findRejection(use, at: key, group, catalog, now: now) else { return }
         self.recordThrottle(rejection, at: key, group)
         throw ServiceError(rejection.throttle)
     }
 
     /// Returns the limit that throttles a key, or the partition if `key` is nil.
     @inline(__always)
-    mutating func rejection(
-        _ use: CapacityUse,
+    mutating func findRejection(
+        _ use: CapacityKind,
         at key: ItemKey?,
         _ group: PartitionReplica,
         _ catalog: Catalog,
         now: Instant
     ) -> Rejection? {
         guard self.isThrottling else { return nil }
-        let place = CapacityAccount.KeyLocation(group.id, token: key?.token)
-        return self.capacity.rejection(use, of: group.home, at: place, catalog, now: now)
+        let place = CapacityLimiter.KeyLocation(group.id, token: key?.token)
+        return self.capacity.findRejection(use, of: group.tableOrIndex, at: place, catalog, now: now)
     }
 
-    mutating func firstRejection(
-        _ use: CapacityUse,
+    mutating func findFirstRejection(
+        _ use: CapacityKind,
         among keys: [ItemKey],
         _ group: PartitionReplica,
         _ catalog: Catalog,
@@ -68,7 +68,7 @@ struct AdmissionController {
     ) -> (place: Int, rejection: Rejection)? {
         guard self.isThrottling else { return nil }
         for (place, key) in keys.enumerated() {
-            guard let rejection = self.rejection(use, at: key, group, catalog, now: now) else {
+            guard let rejection = self.findRejection(use, at: key, group, catalog, now: now) else {
                 continue
             }
             return (place, rejection)
@@ -82,14 +82,14 @@ struct AdmissionController {
     mutating func writeUnitsLeft(
         at key: ItemKey?,
         _ group: PartitionReplica,
-        for source: UsageSource,
+        for source: CapacityUsageSource,
         _ catalog: Catalog,
         now: Instant
     ) throws(Rejection) -> Int {
         guard self.isThrottling else { return .max }
         return try self.capacity.writeUnitsLeft(
-            of: group.home,
-            at: CapacityAccount.KeyLocation(group.id, token: key?.token),
+            of: group.tableOrIndex,
+            at: CapacityLimiter.KeyLocation(group.id, token: key?.token),
             yields: source == .replication,
             catalog,
             now: now
@@ -99,11 +99,11 @@ struct AdmissionController {
     /// Counts one throttled read or write.
     mutating func recordThrottle(_ rejection: Rejection, at key: ItemKey?, _ group: PartitionReplica) {
         let (use, cause) = (rejection.throttle.use, rejection.throttle.cause)
-        let isOwn = rejection.home == group.home
+        let isOwn = rejection.tableOrIndex == group.tableOrIndex
         self.usage.recordThrottle(
             use,
             cause,
-            of: rejection.home,
+            of: rejection.tableOrIndex,
             in: isOwn ? group.id : nil,
             key: isOwn ? key : nil
         )
@@ -111,8 +111,8 @@ struct AdmissionController {
         if isOwn, rejection.isKeyRangeLimit { self.recordLoad(group, use, halfUnits: 2, at: key) }
     }
 
-    mutating func reject(_ keys: [ItemKey?], _ rejection: Rejection, _ group: PartitionReplica)
-        -> WorkResult
+    mutating func throttleKeys(_ keys: [ItemKey?], _ rejection: Rejection, _ group: PartitionReplica)
+        -> PartitionWorkResult
     {
         for key in keys { self.recordThrottle(rejection, at: key, group) }
         return .throttled(rejection.throttle)
@@ -121,27 +121,27 @@ struct AdmissionController {
     // MARK: Charging
 
     /// Charges work that this replica admitted, so its account is already open.
-    mutating func charge(
-        _ use: CapacityUse,
+    mutating func chargeCapacity(
+        _ use: CapacityKind,
         halfUnits: Int,
         at key: ItemKey?,
         _ group: PartitionReplica,
-        source: UsageSource = .client,
+        source: CapacityUsageSource = .client,
         now: Instant
     ) {
-        let home = group.home
+        let home = group.tableOrIndex
         self.recordLoad(group, use, halfUnits: halfUnits, at: key)
-        self.recordCharge(CapacityCharge(use, halfUnits: halfUnits, to: home, in: group.id, at: key), source, now)
+        self.recordCharge(CapacityCharge(use, halfUnits: halfUnits, to: home, in: group.id, at: key), source: source, now: now)
     }
 
     /// Charges a write and its local indexes to the table, and each global index separately.
     @inline(__always)
     mutating func chargeWrite(
         halfUnits: Int,
-        _ indexes: [IndexUnits],
+        _ indexes: [IndexWriteUnits],
         at key: ItemKey,
         _ group: PartitionReplica,
-        source: UsageSource = .client,
+        source: CapacityUsageSource = .client,
         _ catalog: Catalog,
         now: Instant
     ) {
@@ -150,10 +150,10 @@ struct AdmissionController {
             self.chargeGlobalIndexes(indexes, catalog, now: now)
             halfUnits += indexes.localHalfUnits
         }
-        self.charge(.write, halfUnits: halfUnits, at: key, group, source: source, now: now)
+        self.chargeCapacity(.write, halfUnits: halfUnits, at: key, group, source: source, now: now)
     }
 
-    mutating func chargeGlobalIndexes(_ indexes: [IndexUnits], _ catalog: Catalog, now: Instant) {
+    mutating func chargeGlobalIndexes(_ indexes: [IndexWriteUnits], _ catalog: Catalog, now: Instant) {
         for share in indexes {
             guard let (index, entry) = share.entry else { continue }
             let charge = CapacityCharge(
@@ -163,23 +163,23 @@ struct AdmissionController {
                 in: catalog.map.partitionID(of: index, holding: entry),
                 at: ItemKey(trusted: entry)
             )
-            self.charge(charge, source: .index, catalog, now: now)
+            self.chargeRemoteWork(charge, source: .index, catalog, now: now)
         }
     }
 
     /// Charges work that other replicas execute and count as their load.
-    mutating func charge(
+    mutating func chargeRemoteWork(
         _ charge: CapacityCharge,
-        source: UsageSource = .client,
+        source: CapacityUsageSource = .client,
         _ catalog: Catalog,
         now: Instant
     ) {
-        self.capacity.openAccount(charge.home, charge.use, catalog, now)
-        self.recordCharge(charge, source, now)
+        self.capacity.findOrCreateAccount(charge.tableOrIndex, charge.use, catalog, now)
+        self.recordCharge(charge, source: source, now: now)
     }
 
     /// Counts incoming index entries as load; they were charged when their items were written.
-    mutating func recordIndexLoad(_ batch: IndexBatch, _ group: PartitionReplica) {
+    mutating func recordIndexLoad(_ batch: IndexUpdateBatch, _ group: PartitionReplica) {
         for change in batch.changes where change.key.count >= ItemKey.bytesMin {
             let halfUnits = Capacity.writeHalfUnits(bytes: change.image?.count ?? 0)
             self.recordLoad(group, .write, halfUnits: halfUnits, at: ItemKey(trusted: change.key))
@@ -189,20 +189,20 @@ struct AdmissionController {
     @inline(__always)
     mutating func recordLoad(
         _ group: PartitionReplica,
-        _ use: CapacityUse,
+        _ use: CapacityKind,
         halfUnits: Int,
         at key: ItemKey?
     ) {
-        self.loadMeters.count(use, halfUnits: halfUnits, at: key, of: group.id, slot: group.slot)
+        self.loadMeters.recordRequest(use, halfUnits: halfUnits, at: key, of: group.id, slot: group.slot)
     }
 
     @inline(__always)
-    private mutating func recordCharge(_ charge: CapacityCharge, _ source: UsageSource, _ now: Instant) {
+    private mutating func recordCharge(_ charge: CapacityCharge, source: CapacityUsageSource, now: Instant) {
         self.usage.recordCharge(charge, source: source)
-        if self.isThrottling { self.capacity.spend(charge, now: now) }
+        if self.isThrottling { self.capacity.spendCapacity(charge, now: now) }
     }
 }
 
-extension [IndexUnits] {
+extension [IndexWriteUnits] {
     var localHalfUnits: Int { self.reduce(0) { $0 + ($1.isLocal ? 2 * $1.units : 0) } }
 }

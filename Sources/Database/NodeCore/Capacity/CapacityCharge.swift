@@ -4,24 +4,24 @@ import Throttling
 
 /// Units that a table or a global index is charged.
 struct CapacityCharge {
-    let use: CapacityUse
+    let use: CapacityKind
     let halfUnits: Int
     /// The table or the index.
-    let home: TableID
+    let tableOrIndex: TableID
     let partition: PartitionID?
     /// A key of the charged table or index, or nil for a page of a scan.
     let key: ItemKey?
 
     init(
-        _ use: CapacityUse,
+        _ use: CapacityKind,
         halfUnits: Int,
-        to home: TableID,
+        to tableOrIndex: TableID,
         in partition: PartitionID? = nil,
         at key: ItemKey? = nil
     ) {
         self.use = use
         self.halfUnits = halfUnits
-        self.home = home
+        self.tableOrIndex = tableOrIndex
         self.partition = partition
         self.key = key
     }

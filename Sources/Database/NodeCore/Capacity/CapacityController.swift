@@ -14,31 +14,31 @@ struct CapacityController {
     /// An exhausted capacity limit.
     struct Rejection: Error {
         /// The table or the index whose limit it is.
-        let home: TableID
-        let throttle: Throttle
+        let tableOrIndex: TableID
+        let throttle: ThrottlingReason
         let isKeyRangeLimit: Bool
     }
 
     private(set) var scale: CapacityScale?
     private var microunitsPerHalfUnit: Int64 = 0
-    private let own: NodeID
+    private let localNode: NodeID
     private let regionName: String
-    private var accounts = CapacityAccounts()
+    private var accounts = CapacityLimiters()
     /// The catalog version from which the accounts' terms were read.
-    private var version: UInt64 = 0
+    private var catalogVersion: UInt64 = 0
     private var nextRefresh = Instant.zero
 
     /// How often the owner broadcasts all levels, since a restarted node may be the next owner.
     private static let refreshPeriod: Nanoseconds = .seconds(1)
 
     init(_ settings: NodeSettings) {
-        self.own = settings.id
+        self.localNode = settings.id
         self.regionName = settings.regionName
-        self.setScale(settings.capacity)
+        self.setCapacityScale(settings.capacity)
     }
 
-    mutating func setScale(_ scale: CapacityScale?) {
-        if scale != self.scale { self.accounts = CapacityAccounts() }
+    mutating func setCapacityScale(_ scale: CapacityScale?) {
+        if scale != self.scale { self.accounts = CapacityLimiters() }
         self.scale = scale
         self.microunitsPerHalfUnit = scale?.microunitsPerHalfUnit ?? 0
     }
@@ -48,24 +48,24 @@ struct CapacityController {
     /// Returns the first limit that throttles a request.
     ///
     /// An exhausted index throttles writes to its table.
-    mutating func rejection(
-        _ use: CapacityUse,
+    mutating func findRejection(
+        _ use: CapacityKind,
         of home: TableID,
-        at location: CapacityAccount.KeyLocation,
+        at location: CapacityLimiter.KeyLocation,
         _ catalog: Catalog,
         now: Instant
     ) -> Rejection? {
-        guard let account = self.openAccount(home, use, catalog, now) else { return nil }
-        if let room = account.rejection(at: location, now: now) {
-            return self.rejection(room, by: account, catalog)
+        guard let account = self.findOrCreateAccount(home, use, catalog, now) else { return nil }
+        if let room = account.findExhaustedBucket(at: location, now: now) {
+            return self.makeRejection(room, by: account, catalog)
         }
-        guard use == .write, let position = catalog.position(of: home) else { return nil }
+        guard use == .write, let position = catalog.tablePosition(of: home) else { return nil }
         let indexes = catalog.tables[position].options.globals
         for location in indexes.indices where indexes[location].status != .deleting {
             guard let account = self.accounts[indexes[location].id, .write],
-                let room = account.rejection(at: nil, now: now)
+                let room = account.findExhaustedBucket(at: nil, now: now)
             else { continue }
-            return self.rejection(room, by: account, catalog)
+            return self.makeRejection(room, by: account, catalog)
         }
         return nil
     }
@@ -76,26 +76,26 @@ struct CapacityController {
     /// remains.
     mutating func writeUnitsLeft(
         of home: TableID,
-        at location: CapacityAccount.KeyLocation,
+        at location: CapacityLimiter.KeyLocation,
         yields: Bool,
         _ catalog: Catalog,
         now: Instant
     ) throws(Rejection) -> Int {
-        guard let position = catalog.position(of: home) else { return .max }
-        if let rejection = self.rejection(.write, of: home, at: location, catalog, now: now) {
+        guard let position = catalog.tablePosition(of: home) else { return .max }
+        if let rejection = self.findRejection(.write, of: home, at: location, catalog, now: now) {
             throw rejection
         }
         let unit = 2 * self.microunitsPerHalfUnit
         let indexes = catalog.tables[position].options.globals.filter { $0.status != .deleting }
         var units = Int.max
         for id in [home] + indexes.map(\.id) {
-            guard let account = self.openAccount(id, .write, catalog, now) else { continue }
+            guard let account = self.findOrCreateAccount(id, .write, catalog, now) else { continue }
             let room = account.headroom(
                 at: id == home ? location : nil,
-                yieldingTo: yields ? unit : nil,
+                reserving: yields ? unit : nil,
                 now: now
             )
-            if room.microunits <= 0, let rejection = self.rejection(room, by: account, catalog) {
+            if room.microunits <= 0, let rejection = self.makeRejection(room, by: account, catalog) {
                 throw rejection
             }
             units = min(units, Int((room.microunits + unit - 1) / unit))
@@ -104,61 +104,61 @@ struct CapacityController {
     }
 
     @inline(__always)
-    mutating func spend(_ charge: CapacityCharge, now: Instant) {
+    mutating func spendCapacity(_ charge: CapacityCharge, now: Instant) {
         self.accounts.spend(
             microunits: Int64(charge.halfUnits) * self.microunitsPerHalfUnit,
-            of: charge.home,
+            of: charge.tableOrIndex,
             charge.use,
-            at: charge.partition.map { CapacityAccount.KeyLocation($0, token: charge.key?.token) },
+            at: charge.partition.map { CapacityLimiter.KeyLocation($0, token: charge.key?.token) },
             now: now
         )
     }
 
-    private func rejection(_ room: CapacityAccount.Headroom, by account: CapacityAccount, _ catalog: Catalog)
+    private func makeRejection(_ room: CapacityLimiter.Headroom, by account: CapacityLimiter, _ catalog: Catalog)
         -> Rejection?
     {
-        let index = catalog.index(account.table)
+        let index = catalog.findGlobalIndex(account.table)
         guard let table = index?.table ?? catalog.table(account.table) else { return nil }
         let isOnDemand = if case .onDemand = account.terms.mode { true } else { false }
-        let throttle = Throttle(
+        let throttle = ThrottlingReason(
             account.use,
             room.cause,
             isOnDemand: isOnDemand,
             isIndex: index != nil,
             resource: table.arn(in: self.regionName) + (index.map { "/index/" + $1.name } ?? "")
         )
-        return Rejection(home: account.table, throttle: throttle, isKeyRangeLimit: room.isKeyRange)
+        return Rejection(tableOrIndex: account.table, throttle: throttle, isKeyRangeLimit: room.isKeyRange)
     }
 
     // MARK: Terms
 
     /// Returns an account, or nil if throttling is off or the table or index is unknown.
     @discardableResult @inline(__always)
-    mutating func openAccount(_ home: TableID, _ use: CapacityUse, _ catalog: Catalog, _ now: Instant)
-        -> CapacityAccount?
+    mutating func findOrCreateAccount(_ home: TableID, _ use: CapacityKind, _ catalog: Catalog, _ now: Instant)
+        -> CapacityLimiter?
     {
         guard self.scale != nil else { return nil }
-        if self.version != catalog.version { self.refreshTerms(catalog, now) }
+        if self.catalogVersion != catalog.version { self.refreshLimits(from: catalog, now: now) }
         return self.accounts[home, use] ?? self.createAccount(home, use, catalog, now)
     }
 
     private mutating func createAccount(
         _ home: TableID,
-        _ use: CapacityUse,
+        _ use: CapacityKind,
         _ catalog: Catalog,
         _ now: Instant
-    ) -> CapacityAccount? {
-        guard let terms = catalog.terms(of: home, use) else { return nil }
-        let account = CapacityAccount(home, use, terms, now: now)
-        self.accounts.open(account)
+    ) -> CapacityLimiter? {
+        guard let terms = catalog.capacityLimits(of: home, for: use) else { return nil }
+        let account = CapacityLimiter(home, use, terms, now: now)
+        self.accounts.insert(account)
         return account
     }
 
-    private mutating func refreshTerms(_ catalog: Catalog, _ now: Instant) {
-        self.version = catalog.version
-        self.accounts.close { account in
-            let terms = catalog.terms(of: account.table, account.use)
-            if let terms { account.updateTerms(terms, now: now) }
+    private mutating func refreshLimits(from catalog: Catalog, now: Instant) {
+        self.catalogVersion = catalog.version
+        self.accounts.removeAll { account in
+            let terms = catalog.capacityLimits(of: account.table, for: account.use)
+            if let terms { account.updateConfiguration(terms, now: now) }
             return terms == nil
         }
     }
@@ -169,23 +169,23 @@ struct CapacityController {
     var hasUrgentUpdate: Bool { self.accounts.isUrgent }
 
     /// Broadcasts bucket levels if this node is the owner, or else reports spending to the owner.
-    mutating func sendUpdates(owner: NodeID?, _ catalog: Catalog, _ turn: Turn, _ outbox: inout Outbox) {
-        let isOwner = owner == self.own
-        guard let update = self.makeUpdate(isOwner: isOwner, catalog, now: turn.now) else { return }
+    mutating func sendCapacityUpdates(owner: NodeID?, _ catalog: Catalog, _ turn: EventLoopContext, _ outbox: inout Outbox) {
+        let isOwner = owner == self.localNode
+        guard let update = self.makeCapacityUpdate(isOwner: isOwner, catalog, now: turn.now) else { return }
         for peer in turn.peers.liveness.peers where isOwner || peer.node == owner {
             guard turn.peers.isReachable(peer.node, now: turn.now) else { continue }
             outbox.send(.capacity(update), to: peer.node)
         }
     }
 
-    private mutating func makeUpdate(isOwner: Bool, _ catalog: Catalog, now: Instant) -> CapacityUpdate? {
-        if self.version != catalog.version { self.refreshTerms(catalog, now) }
+    private mutating func makeCapacityUpdate(isOwner: Bool, _ catalog: Catalog, now: Instant) -> TokenBucketSyncMessage? {
+        if self.catalogVersion != catalog.version { self.refreshLimits(from: catalog, now: now) }
         let isDue = self.nextRefresh <= now
         if isDue {
             self.nextRefresh = now + Self.refreshPeriod
             for account in self.accounts.all { account.tick(now: now) }
         }
-        return self.accounts.takeUpdate(
+        return self.accounts.takeUpdateForPeers(
             isOwner ? .levels : .spending,
             includingUnchanged: isOwner && isDue,
             now: now
@@ -193,33 +193,33 @@ struct CapacityController {
     }
 
     /// Applies levels that the owner sent, or spending if this node is the owner.
-    mutating func receive(
-        _ update: CapacityUpdate,
+    mutating func receiveUpdate(
+        _ update: TokenBucketSyncMessage,
         from sender: NodeID,
         owner: NodeID?,
         _ catalog: Catalog,
         now: Instant
     ) {
-        guard owner == (update.kind == .levels ? sender : self.own) else { return }
+        guard owner == (update.kind == .levels ? sender : self.localNode) else { return }
         for entry in update.entries {
-            guard let account = self.openAccount(entry.table, entry.use, catalog, now) else { continue }
-            self.accounts.apply(entry, update.kind, of: account, now: now)
+            guard let account = self.findOrCreateAccount(entry.table, entry.use, catalog, now) else { continue }
+            self.accounts.applyPeerUpdate(entry, kind: update.kind, to: account, now: now)
         }
     }
 }
 
 extension Catalog {
-    fileprivate func terms(of home: TableID, _ use: CapacityUse) -> CapacityTerms? {
-        guard let table = self.table(home) ?? self.index(home)?.table,
+    fileprivate func capacityLimits(of home: TableID, for use: CapacityKind) -> ConfiguredCapacity? {
+        guard let table = self.table(home) ?? self.findGlobalIndex(home)?.table,
             let capacity = table.capacity(of: home, in: self.region)
         else { return nil }
         let isRead = use == .read
         let provisioned = isRead ? capacity.provisioned.readUnits : capacity.provisioned.writeUnits
         let maximum = isRead ? capacity.maxima.readUnitsMax : capacity.maxima.writeUnitsMax
         let warm = isRead ? capacity.warm.readUnits : capacity.warm.writeUnits
-        let mode: CapacityTerms.Mode =
+        let mode: ConfiguredCapacity.Mode =
             capacity.mode == .provisioned
             ? .provisioned(provisioned) : .onDemand(maximum: maximum.map { UInt64(clamping: $0) })
-        return CapacityTerms(mode, warm: warm, partitions: table.partitionCount)
+        return ConfiguredCapacity(mode, warm: warm, partitions: table.partitionCount)
     }
 }

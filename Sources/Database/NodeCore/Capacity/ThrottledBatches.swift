@@ -18,7 +18,7 @@ struct ThrottledBatches {
     var isEmpty: Bool { self.queues.isEmpty }
     var partitions: [PartitionID] { self.queues.map(\.partition) }
 
-    func holds(_ partition: PartitionID) -> Bool {
+    func hasBatches(for partition: PartitionID) -> Bool {
         self.queues.contains { $0.partition == partition }
     }
 
@@ -26,7 +26,7 @@ struct ThrottledBatches {
     mutating func append(_ batch: ReplicationBatch, to partition: PartitionID) -> Bool {
         let count = batch.batch.count
         guard self.bytes + count <= NodeLimits.throttledBytes else { return false }
-        if !self.holds(partition) { self.queues.append(Queue(partition: partition)) }
+        if !self.hasBatches(for: partition) { self.queues.append(Queue(partition: partition)) }
         let index = self.queues.firstIndex { $0.partition == partition }!
         guard self.queues[index].bytes < NodeLimits.throttledBytesPerPartition,
             self.queues[index].batches.count < NodeLimits.throttledBatchesPerPartition
@@ -38,7 +38,7 @@ struct ThrottledBatches {
     }
 
     /// Removes and returns a partition's batches in arrival order.
-    mutating func release(_ partition: PartitionID) -> [ReplicationBatch] {
+    mutating func takeBatches(for partition: PartitionID) -> [ReplicationBatch] {
         guard let index = self.queues.firstIndex(where: { $0.partition == partition }) else {
             return []
         }

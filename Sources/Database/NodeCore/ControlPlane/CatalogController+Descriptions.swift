@@ -12,7 +12,7 @@ extension CatalogController {
     /// The table as `DescribeTable` shows it, with the items that this node holds of it.
     func description(of table: TableRecord, _ context: NodeContext) -> TableDescription {
         var description = self.controlPlane(context).description(of: table)
-        if table.options.encryption != nil { self.keyController(context).describe(table, in: &description) }
+        if table.options.encryption != nil { self.keyController(context).describeKeyStatus(of: table, in: &description) }
         self.describeBackfills(of: table, in: &description, context)
         // This status is only for client waiters; it does not block other changes.
         if table.openingStream != nil, description.status == .active {
@@ -55,15 +55,15 @@ extension CatalogController {
     ///
     /// The result is a lower bound. A partition that another node leads counts only after it has
     /// reported the end of its backfill, and other regions learn only of the end of all of them.
-    private func backfillPercent(of table: TableID, to replica: GlobalState.Replica, _ context: NodeContext) -> Int? {
+    private func backfillPercent(of table: TableID, to replica: GlobalTableState.Replica, _ context: NodeContext) -> Int? {
         guard !replica.isBackfilled else { return 100 }
         guard replica.backfillSource == context.settings.region else { return nil }
         let shares = context.catalog.partitions(of: table).compactMap { partition -> UInt64? in
-            let isDone = self.reconciler.hasReport(PartitionReport(.filled, partition.id, replica), of: table)
+            let isDone = self.reconciler.hasReport(PartitionProgressReport(.filled, partition.id, replica), of: table)
             let group = context.groups[partition: partition.id]
             let position =
-                isDone ? UInt64.max : group?.backfillPosition(to: replica.region, replica.joined)
-            return position.map { partition.millionths(upTo: $0) }
+                isDone ? UInt64.max : group?.backfillPosition(to: replica.region, joined: replica.joined)
+            return position.map { partition.keySpaceMillionths(upTo: $0) }
         }
         guard !shares.isEmpty else { return nil }
         return min(99, Int((shares.reduce(0, +) + 5_000) / 10_000))

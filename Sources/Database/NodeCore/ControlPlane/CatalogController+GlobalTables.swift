@@ -8,7 +8,7 @@ import RaftGroups
 /// Synchronizes global table definitions between the catalogs of several regions.
 ///
 /// Each catalog leader resends its copy of a table until every region confirms that version, so an
-/// outage only delays convergence. The receiver merges the copy with its own (``GlobalState``).
+/// outage only delays convergence. The receiver merges the copy with its own (``GlobalTableState``).
 /// Messages carry the ``GlobalTableID``, so a delayed one cannot affect a newer table of the same
 /// name.
 extension CatalogController {
@@ -25,7 +25,7 @@ extension CatalogController {
         }
         let until = last ?? context.turn.now + NodeLimits.forwardTimeout
         let deadline = last ?? context.turn.now + NodeLimits.nameCheckTimeout
-        let call = context.requests.registerCall(node, .checkName(caller, region, until: until), until: deadline)
+        let call = context.requests.registerPeerCall(node, .checkName(caller, region, until: until), until: deadline)
         let own = context.settings.id
         let notice = GlobalTableSyncRequest.checkName(call: call, from: own, table: caller.table)
         context.outbox.send(.globalTable(notice), to: node)
@@ -50,21 +50,21 @@ extension CatalogController {
         }
         switch notice {
         case .checkName(let call, let from, let name):
-            let exists = context.catalog.position(named: name) != nil
+            let exists = context.catalog.tablePosition(named: name) != nil
             let response = GlobalTableSyncResponse.nameChecked(call: call, exists: exists)
             context.outbox.send(.globalTableResponse(response), to: from)
         case .confirmReplica(let call, let from, let name, let id):
-            let record = context.catalog.table(named: name, id)?.shared.encoded
+            let record = context.catalog.table(named: name, globalID: id)?.shared.encoded
             let response = GlobalTableSyncResponse.present(call: call, record: record)
             context.outbox.send(.globalTableResponse(response), to: from)
         case .state(let from, let bytes):
             // The forwarding node may have a newer layout. The sender will retry.
-            guard context.outbox.isMember(from) else { return }
+            guard context.outbox.isClusterMember(from) else { return }
             guard let record = TableRecord(bytes), let global = record.global else { return }
             if context.settings.isImmediate, !isRepeated {
                 self.cacheNotice(notice, of: record.name, from: from, &context)
             }
-            if let table = context.catalog.table(named: record.name, global.id) {
+            if let table = context.catalog.table(named: record.name, globalID: global.id) {
                 self.mergeRemoteTable(record, global, from: from, into: table, &context)
             } else {
                 self.handleUnknownTable(record, global, from: from, &context)
@@ -75,12 +75,12 @@ extension CatalogController {
     /// Merges another region's copy of a table into the local one.
     private mutating func mergeRemoteTable(
         _ record: TableRecord,
-        _ global: GlobalState,
+        _ global: GlobalTableState,
         from node: NodeID,
         into table: TableRecord, _ context: inout NodeContext
     ) {
         let region = context.settings.layout.member(node).region
-        switch self.reconciler.merge(record, global, from: region, into: table, context.catalog) {
+        switch self.reconciler.mergeRemoteRecord(record, global: global, from: region, into: table, catalog: context.catalog) {
         case .propose(let command): context.proposeToCatalog(command, .internalChange)
         case .sendRecord(let record):
             let notice = GlobalTableSyncRequest.state(from: context.settings.id, record: record.encoded)
@@ -102,11 +102,11 @@ extension CatalogController {
     /// The copy may predate the replica's deletion, so a new replica is created only after the
     /// region that added it confirms (or the sender's region, if that one was removed). For any
     /// other replica, the sender is notified that it is absent.
-    private func handleUnknownTable(_ record: TableRecord, _ global: GlobalState, from node: NodeID, _ context: inout NodeContext)
+    private func handleUnknownTable(_ record: TableRecord, _ global: GlobalTableState, from node: NodeID, _ context: inout NodeContext)
     {
         guard let replica = global[context.settings.region] else { return }
         let isFree =
-            context.catalog.position(named: record.name) == nil
+            context.catalog.tablePosition(named: record.name) == nil
             || record.isWitness(in: context.settings.region)
         guard isFree, replica.status == .creating, !replica.isBackfilled else {
             let response = GlobalTableSyncResponse.absent(
@@ -130,7 +130,7 @@ return
             let source = context.turn.peers.randomConnectedNode(in: sourceRegion, &context.turn.random)
         else { return }
         let deadline = context.turn.now + NodeLimits.forwardTimeout
-        let call = context.requests.registerCall(source, .confirmReplica(global.id), until: deadline)
+        let call = context.requests.registerPeerCall(source, .confirmReplica(global.id), until: deadline)
         let query = GlobalTableSyncRequest.confirmReplica(
             call: call,
             from: context.settings.id,
@@ -154,7 +154,7 @@ return
 
 /// Handles another region's response, and returns the next step of a request that awaited it.
     mutating func handleSyncResponse(_ response: GlobalTableSyncResponse, _ context: inout NodeContext) -> (RouteAction, CatalogRequest)? {
-        if context.settings.isImmediate { context.timers.beginEagerPeriod(now: context.turn.now) }
+        if context.settings.isImmediate { context.timers.beginEagerReconcile(now: context.turn.now) }
         switch response {
         case .nameChecked(let call, let exists):
             guard case .checkName(let caller, let region, _)? = context.requests.calls.remove(call)?.kind
@@ -165,7 +165,7 @@ return
                 caller.operation,
                 caller.origin,
                 retryUntil: caller.retryUntil,
-                free: caller.free + [region], &context
+                free: caller.regionsWithFreeName + [region], &context
             )
 return (action, caller)
         case .present(let call, let bytes):
@@ -177,14 +177,14 @@ return (action, caller)
             let copy = record.newReplicaRecord(in: context.catalog, at: context.turn.wall)
             context.proposeToCatalog(.createTable(copy), .internalChange)
         case .confirmed(let name, let id, let region, let version, let digest):
-            self.reconciler.handleConfirmation(version, digest: digest, of: name, id, in: region, context.catalog)
+            self.reconciler.handleVersionAck(version, digest: digest, of: name, id: id, in: region, catalog: context.catalog)
         case .absent(let name, let id, let region, let listed):
-            let command = self.reconciler.handleWithdrawal(
+            let command = self.reconciler.removeAbsentReplica(
                 region,
                 listed: listed,
                 from: name,
-                id,
-                context.catalog
+                id: id,
+                catalog: context.catalog
             )
             if let command { context.proposeToCatalog(command, .internalChange) }
         }

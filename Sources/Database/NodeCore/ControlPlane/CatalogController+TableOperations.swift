@@ -22,12 +22,12 @@ extension CatalogController {
         )
     }
 
-    func keyController(_ context: NodeContext) -> TableKeyService {
-        TableKeyService(
-            self.keys.book,
+    func keyController(_ context: NodeContext) -> TableKMSKeyService {
+        TableKMSKeyService(
+            self.keys.keyStates,
             context.catalog,
             context.settings.layout,
-            context.settings.time,
+            context.settings.timeScale,
             now: context.turn.clocks.unskewed
         )
     }
@@ -37,7 +37,7 @@ extension CatalogController {
     /// `free` lists the regions that have confirmed that a new replica's name is unused.
     mutating func executeTableOperation(
         _ operation: TableOperation,
-        _ origin: Origin,
+        _ origin: OperationOrigin,
         retryUntil: Instant,
         free: [RegionID] = [], _ context: inout NodeContext
     ) -> RouteAction {
@@ -49,15 +49,15 @@ extension CatalogController {
         }
         do throws(ServiceError) {
             let admitted = try self.keyController(context).resolvingKeys(in: operation)
-            switch try self.controlPlane(context).decide(admitted, free: free, hasItems: hasItems) {
+            switch try self.controlPlane(context).planOperation(admitted, nameFreeIn: free, hasItems: hasItems) {
             case .respond(let response): return .succeed(response)
             case .describe(let table):
                 return .succeed(.table(self.description(of: table, context)))
             case .propose(let command, let table, let reply):
-                try context.features.check(command)
+                try context.features.checkCompatibility(of: command)
                 var caller = CatalogRequest(operation, origin, retryUntil: retryUntil, table: table)
                 caller.response = reply
-                guard context.requests.changes.begin(caller) else { return .wait }
+                guard context.requests.changes.startOrEnqueue(caller) else { return .wait }
 return context.proposeToCatalog(command, .client(caller)) ? .wait : .abortChange(caller)
             case .checkNameIsFree(let region):
                 guard case .update(let request) = operation else {
@@ -65,12 +65,12 @@ return context.proposeToCatalog(command, .client(caller)) ? .wait : .abortChange
                 }
                 let name = request.table
                 var caller = CatalogRequest(operation, origin, retryUntil: retryUntil, table: name)
-                caller.free = free
+                caller.regionsWithFreeName = free
                 return self.checkTableExists(caller, in: region, &context)
             case .dissolve(let id):
                 let name = context.catalog.table(id)!.name
                 let caller = CatalogRequest(operation, origin, retryUntil: retryUntil, table: name)
-                guard self.dissolves.begin(caller, of: id, now: context.turn.now) else {
+                guard self.dissolves.registerRequest(caller, of: id, now: context.turn.now) else {
                     throw .resourceChanging
                 }
                 self.requestSurvivors(&context)
@@ -97,7 +97,7 @@ return .wait
     func proposeSurvivor(_ partition: PartitionID, log: UInt64, _ context: inout NodeContext) {
         // Raise the format first, so that an older binary never reads the entry.
         context.features.hasSurvivors = true
-        context.groups[partition: partition]?.proposeSurvivor(log: log, &context.turn)
+        context.groups[partition: partition]?.proposeSurvivingRegion(log: log, &context.turn)
     }
 
     func retryTableChange(_ request: CatalogRequest, _ context: inout NodeContext) -> RouteAction {
@@ -108,7 +108,7 @@ return .wait
         return .reroute(.table(request.operation))
     }
 
-    mutating func respondToChange(of request: CatalogRequest, after change: Catalog.Change, _ context: inout NodeContext) -> RouteAction {
+    mutating func respondToChange(of request: CatalogRequest, after change: Catalog.CommandEffect, _ context: inout NodeContext) -> RouteAction {
         switch change {
         case .tableExists:
             return .fail(.tableAlreadyExists(request.table))

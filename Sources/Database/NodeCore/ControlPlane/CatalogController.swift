@@ -16,23 +16,23 @@ struct CatalogController {
 var reconciler: CatalogReconciler
 /// Drives splits and merges.
 private var repartitions: RepartitionReconciler
-var dissolves = DissolveController()
+var dissolves = MRSCTeardownController()
 var keys = KMSKeyMonitor()
-var eagerSync = EagerTableSync()
+var eagerSync = GlobalTableSyncCache()
 /// Table changes whose response waits for their completion, in immediate mode.
-var tableWaits: [TableWait] = []
+var tableWaits: [WaitingTableRequest] = []
 
 init(_ settings: NodeSettings) {
-self.reconciler = CatalogReconciler(region: settings.region, former: settings.layout.former, delay: settings.controlPlaneDelay, streamsKeptFor: settings.shards.keptFor)
-self.reconciler.time = settings.time
-self.repartitions = RepartitionReconciler(conflictsKeptFor: settings.shards.keptFor)
+self.reconciler = CatalogReconciler(region: settings.region, formerRegions: settings.layout.former, delay: settings.controlPlaneDelay, streamRetention: settings.shardLimits.keptFor)
+self.reconciler.time = settings.timeScale
+self.repartitions = RepartitionReconciler(conflictsKeptFor: settings.shardLimits.keptFor)
 }
 
 mutating func applySettings(_ updated: NodeSettings) {
-self.reconciler.time = updated.time
+self.reconciler.time = updated.timeScale
 self.reconciler.delay = updated.controlPlaneDelay
-self.reconciler.streamsKeptFor = updated.shards.keptFor
-self.repartitions.conflictsKeptFor = updated.shards.keptFor
+self.reconciler.streamRetention = updated.shardLimits.keptFor
+self.repartitions.conflictsKeptFor = updated.shardLimits.keptFor
 }
 
     /// The tables and indexes for which this node holds state outside the catalog.
@@ -44,10 +44,10 @@ self.repartitions.conflictsKeptFor = updated.shards.keptFor
 
     /// Removes the in-memory state of a deleted table or index.
     mutating func removeTableState(_ id: TableID, _ context: inout NodeContext) {
-        self.reconciler.forget(id)
-        context.turn.inboundLag.remove(id)
-        context.turn.indexLag.remove(id)
-        context.requests.transactions.remove(id)
+        self.reconciler.removeState(of: id)
+        context.turn.inboundLag.removeTable(id)
+        context.turn.indexLag.removeIndex(id)
+        context.requests.transactions.removeTable(id)
     }
 
     func execute(_ steps: [CatalogReconciler.Step], _ context: inout NodeContext) {
@@ -81,10 +81,10 @@ if !self.keys.isIdle {
         }
 }
 
-    mutating func handleReport(_ report: PartitionReport, of id: TableID, _ context: inout NodeContext) {
+    mutating func handleReport(_ report: PartitionProgressReport, of id: TableID, _ context: inout NodeContext) {
         guard let table = context.catalog.table(id) else { return }
         guard report.progress == .survives else { return self.reconciler.recordReport(report, of: id) }
-        if let command = self.reconciler.soleSurvivorCommand(of: table, by: report) {
+        if let command = self.reconciler.makeDropPeersCommand(of: table, by: report) {
             context.proposeToCatalog(command, .internalChange)
         }
     }
@@ -92,17 +92,17 @@ if !self.keys.isIdle {
     /// A partition is ready for the table or global index `id`.
     mutating func handlePartitionReady(_ id: TableID, _ partition: PartitionID, _ context: inout NodeContext) {
         let table = context.catalog.table(id)
-        guard table != nil || context.catalog.index(id) != nil else { return }
-        let isNew = self.reconciler.recordReady(partition, for: id)
+        guard table != nil || context.catalog.findGlobalIndex(id) != nil else { return }
+        let isNew = self.reconciler.recordPartitionReady(partition, for: id)
         if isNew, let table, table.status == .creating, context.leadsCatalog(now: context.turn.now) {
             self.execute(self.reconciler.nextSteps(for: table, in: context.catalog), &context)
         }
     }
 
-    mutating func handleLineageReport(_ report: LineageReport, _ context: inout NodeContext) {
+    mutating func handleLineageReport(_ report: ParentPartitionReport, _ context: inout NodeContext) {
         let (now, wall) = (context.turn.now, context.turn.wall)
         guard context.catalogLeader == context.settings.id,
-            let command = self.repartitions.handleReport(report, context.catalog, now: now, wall: wall)
+            let command = self.repartitions.handleReport(report, catalog: context.catalog, now: now, wall: wall)
         else { return }
         context.proposeToCatalog(.lineage(command), .internalChange)
     }
@@ -117,7 +117,7 @@ if !self.keys.isIdle {
     mutating func needsRounds(_ context: inout NodeContext) -> Bool {
         if context.identity == nil || !context.isReady || !self.keys.isIdle { return true }
         if context.features.hasBackups || self.reconciler.hasTimers { return true }
-        if !context.catalog.sealedTables.isEmpty || !context.catalog.unsettled.isEmpty { return true }
+        if !context.catalog.deletedTables.isEmpty || !context.catalog.unsettled.isEmpty { return true }
         for position in context.catalog.tables.indices
         where context.catalog.tables[position].options.timeToLive != nil
             || context.catalog.tables[position].hasStreamReaders

@@ -20,7 +20,7 @@ enum CatalogStorage {
     }
 
     /// A storage key under a group ID that is never assigned.
-    private static let preservedCatalogKey = PartitionKeys.groupRecord(PartitionID(.max - 1))
+    private static let preservedCatalogKey = PartitionStoreKeys.raftGroupStateKey(PartitionID(.max - 1))
 
     /// Saves the catalog before a snapshot erases its log and checkpoint.
     ///
@@ -31,7 +31,7 @@ enum CatalogStorage {
     static func restorePreservedCatalog(_ context: inout NodeContext) throws(StoreError) {
         guard let bytes = try context.turn.store.get(.meta, Self.preservedCatalogKey) else { return }
         do throws(DecodingError) {
-            try context.catalog.restore(bytes)
+            try context.catalog.restore(fromSnapshot: bytes)
         } catch {
             throw .corrupt("the catalog of this node's data directory cannot be read")
         }
@@ -41,21 +41,21 @@ enum CatalogStorage {
     ///
     /// - Returns: The applied index and the checkpoint's index.
     static func restoreCatalog(
-        _ stored: StoredGroup, _ context: inout NodeContext
+        _ stored: RaftGroupStorage, _ context: inout NodeContext
     ) throws(StoreError) -> (applied: LogIndex, saved: LogIndex) {
         var catalog = Self.emptyCatalog(context.settings)
         var reached = LogIndex.zero
-        if let bytes = try stored.savedState() {
+        if let bytes = try stored.loadCheckpoint() {
             do throws(DecodingError) {
                 var reader = ByteReader(bytes)
-                reached = LogIndex(try reader.u64())
-                try catalog.restore(try reader.block())
+                reached = LogIndex(try reader.readU64())
+                try catalog.restore(fromSnapshot: try reader.readSizedBytes())
             } catch {
                 throw .corrupt("the catalog of this node's data directory cannot be read")
             }
         }
         let saved = reached
-        try stored.replay(after: reached) { entry throws(StoreError) in
+        try stored.replayLog(after: reached) { entry throws(StoreError) in
             reached = entry.index
             guard entry.kind == .command else { return }
             guard let command = try? CatalogCommand(decoding: entry.payload) else {

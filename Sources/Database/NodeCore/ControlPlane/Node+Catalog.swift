@@ -14,7 +14,7 @@ extension Node {
     ///
     /// A change that had no effect because another overtook it is retried first.
     private mutating func finishTableChange(_ request: CatalogRequest, isOvertaken: Bool) {
-        let waiting = self.context.requests.changes.end(of: request.table)
+        let waiting = self.context.requests.changes.finishChange(of: request.table)
         let next = (isOvertaken ? [request] : []) + waiting
         for index in next.indices {
             self.perform(self.tables.retryTableChange(next[index], &self.context), for: next[index])
@@ -28,13 +28,13 @@ extension Node {
     mutating func reject(_ waiter: CatalogWaiter) {
         guard case .client(let request) = waiter else { return }
         self.fail(request.origin, .internalServer)
-        for next in self.context.requests.changes.end(of: request.table) {
+        for next in self.context.requests.changes.finishChange(of: request.table) {
             self.perform(.park, for: next)
         }
     }
 
     /// Applies committed entries of the catalog's log.
-    mutating func apply(_ entries: [CatalogEntry], of group: CatalogReplica) {
+    mutating func apply(_ entries: [CatalogLogEntry], of group: CatalogReplica) {
         guard let last = entries.last?.entry.index else { return }
         let map = self.context.catalog.map.version
         let ended = entries.compactMap { self.apply($0) }
@@ -42,7 +42,7 @@ extension Node {
         if group.needsCheckpoint, last.value >= self.context.catalog.version {
             group.saveCheckpoint(self.context.catalog.encoded, through: last)
         }
-        if self.context.settings.isImmediate { self.context.timers.beginEagerPeriod(now: self.context.turn.now) }
+        if self.context.settings.isImmediate { self.context.timers.beginEagerReconcile(now: self.context.turn.now) }
         self.finishDissolves()
         self.deliverEarlyMessages()
         self.resumeFencedRequests()
@@ -63,7 +63,7 @@ extension Node {
     /// Applies one entry of the catalog's log.
     ///
     /// - Returns: The client request that proposed it, and whether another change overtook it.
-    mutating func apply(_ entry: CatalogEntry) -> (CatalogRequest, isOvertaken: Bool)? {
+    mutating func apply(_ entry: CatalogLogEntry) -> (CatalogRequest, isOvertaken: Bool)? {
         var request: CatalogRequest?
         if let ticket = entry.ticket,
             case .catalog(.client(let client))? = self.context.requests.pending.remove(ticket.number)
@@ -88,13 +88,13 @@ extension Node {
     }
 
     /// Updates the local groups after a catalog change.
-    private mutating func applyToGroups(_ change: Catalog.Change) {
+    private mutating func applyToGroups(_ change: Catalog.CommandEffect) {
         switch change {
         case .none, .tableExists, .noSuchTable, .stale, .nodeReplaced:
             break
         case .created(let id):
             guard let table = self.context.catalog.table(id) else { return }
-            self.context.features.recordUse(table)
+            self.context.features.recordFeatures(of: table)
             self.tables.cancelQueries(of: table, &self.context)
             for id in [id] + table.options.globals.map(\.id) { self.bootstrapPartitions(self.context.catalog.partitions(of: id)) }
         case .changed(let change): self.applyToGroups(change)
@@ -135,13 +135,13 @@ extension Node {
     mutating func reconcile() {
         self.tables.checkKeys(&self.context)
         for report in ProgressReporter.tableReports(self.context) + ProgressReporter.indexReports(self.context) { self.sendToCatalogLeader(report) }
-        for report in ArchiveController.reports(self.context.catalog, self.context.groups, self.context.turn) {
+        for report in ArchiveController.makeProgressReports(self.context.catalog, self.context.groups, self.context.turn) {
             self.sendToCatalogLeader(report)
         }
-        let reports = RepartitionReporter.reports(self.context.catalog, self.context.groups, self.triggers, &self.context.turn)
+        let reports = RepartitionReporter.makeProgressReports(self.context.catalog, self.context.groups, self.triggers, &self.context.turn)
         for report in reports { self.sendToCatalogLeader(.lineage(report)) }
         if self.context.features.hasStrongTables {
-            for report in DissolveController.reports(self.context.catalog, self.context.groups) {
+            for report in MRSCTeardownController.makeSurvivorReports(self.context.catalog, self.context.groups) {
                 self.sendToCatalogLeader(report)
             }
             self.finishDissolves()
@@ -149,7 +149,7 @@ extension Node {
         }
         guard self.context.leadsCatalog(now: self.context.turn.now) else { return }
         self.tables.reconcileTables(&self.context)
-        for command in self.rebalancer.reconcile(self.context.catalog, self.context.settings.layout, self.context.groups, self.context.turn)
+        for command in self.rebalancer.planRingCommands(self.context.catalog, self.context.settings.layout, self.context.groups, self.context.turn)
         {
             self.context.proposeToCatalog(.ring(command), .internalChange)
         }
@@ -157,7 +157,7 @@ extension Node {
 
     /// Responds to dissolve requests that are decided or have timed out.
     private mutating func finishDissolves() {
-        for (request, outcome) in self.tables.dissolves.removeFinished(self.context.catalog, now: self.context.turn.now) {
+        for (request, outcome) in self.tables.dissolves.takeFinishedRequests(self.context.catalog, now: self.context.turn.now) {
             switch outcome {
             case .survives(let table): self.perform(self.tables.respondToChange(of: request, changing: table, &self.context), for: request)
             case .overtaken:

@@ -12,9 +12,9 @@ import RaftGroups
 enum ProgressReporter {
 /// Returns the report that a partition has a leader, if its table waits for one.
     static func readyReport(of group: PartitionReplica, _ context: NodeContext) -> Message? {
-        guard context.catalog.table(group.home)?.needsReadinessReports(in: context.settings.region) == true
+        guard context.catalog.table(group.tableOrIndex)?.needsReadinessReports(in: context.settings.region) == true
         else { return nil }
-        return .partitionReady(group.home, group.id)
+        return .partitionReady(group.tableOrIndex, group.id)
     }
 
 /// Returns the reports on tables that are changing.
@@ -51,61 +51,61 @@ var messages: [Message] = []
         guard context.ownReplica(of: partition.id) != nil else { return false }
         guard let group = context.groups[partition.id] else { return true }
         let voters = group.members.voters
-        return voters.count(where: context.catalog.isCurrent) <= voters.count / 2
+        return voters.count(where: context.catalog.isOnCurrentDisk) <= voters.count / 2
     }
 
     /// Returns a local leader's replication progress toward joining regions, or toward all regions
     /// while this one leaves the table.
-    private static func progressReports(of table: TableRecord, _ group: PartitionReplica, _ context: NodeContext) -> [PartitionReport] {
+    private static func progressReports(of table: TableRecord, _ group: PartitionReplica, _ context: NodeContext) -> [PartitionProgressReport] {
         let replicas = table.global?.destinations ?? []
         var reports = replicas.filter {
             $0.status == .creating && !$0.isBackfilled
                 && (group.hasBackfilled($0.region, joined: $0.joined)
                     || group.hasQuorumContact(with: $0.region, now: context.turn.now))
-        }.map { PartitionReport(.filled, group.id, $0) }
+        }.map { PartitionProgressReport(.filled, group.id, $0) }
         if let since = table.global?.id.createdAt, group.isOccupied {
             reports.append(
-                PartitionReport(.occupied, group.id, in: context.settings.region, at: since)
+                PartitionProgressReport(.occupied, group.id, in: context.settings.region, at: since)
             )
         }
         // A new replica waits for its initial indexes, but not for those added later.
         let indexes = table.options.globals.filter { !$0.isAdded && $0.status != .deleting }
         if let own = replicas.first(where: { $0.region == context.settings.region }),
             own.status == .creating, own.isBackfilled,
-            group.hasIndexed(indexes.map(\.id))
+            group.hasIndexedInitialLoad(indexes.map(\.id))
         {
-            reports.append(PartitionReport(.indexed, group.id, own))
+            reports.append(PartitionProgressReport(.indexed, group.id, own))
         }
         // An isolated leader does not know which writes its successor has accepted.
         if table.global?.status(of: context.settings.region) == .deleting,
             group.hasLeaderLease(context.turn.peers, now: context.turn.now)
         {
             reports += replicas.filter {
-                group.hasReplicatedAll(to: $0.region, joined: $0.joined) || group.hasEndedLog(in: $0.region)
+                group.hasReplicatedAll(to: $0.region, joined: $0.joined) || group.hasSharedLogEnded(in: $0.region)
             }.map {
-                PartitionReport(.passedOn, group.id, $0)
+                PartitionProgressReport(.passedOn, group.id, $0)
             }
         }
         if let boundary = table.global?.drainBoundary(of: context.settings.region),
             group.hasLeaderLease(context.turn.peers, now: context.turn.now)
         {
-            reports += replicas.filter { group.hasDrained(to: $0.region, $0.joined, at: boundary) }
-                .map { PartitionReport(group.id, drainedTo: $0, at: boundary) }
+            reports += replicas.filter { group.hasReplicated(to: $0.region, joined: $0.joined, through: boundary) }
+                .map { PartitionProgressReport(group.id, drainedTo: $0, at: boundary) }
         }
         return reports
     }
 
     /// Returns reports that a local leader retains changes for a new stream or export.
-    private static func shardReports(of table: TableRecord, _ group: PartitionReplica, _ context: NodeContext) -> [PartitionReport]
+    private static func shardReports(of table: TableRecord, _ group: PartitionReplica, _ context: NodeContext) -> [PartitionProgressReport]
     {
         guard group.hasDesiredStream else { return [] }
         let own = context.settings.region
-        var reports: [PartitionReport] = []
+        var reports: [PartitionProgressReport] = []
         if let stream = table.openingStream {
-            reports.append(PartitionReport(.streamed, group.id, in: own, at: stream.enabledAt))
+            reports.append(PartitionProgressReport(.streamed, group.id, in: own, at: stream.enabledAt))
         }
-        if let export = table.beginningExport, group.checkpoint(of: export.number) != nil {
-            reports.append(PartitionReport(.exported, group.id, in: own, at: export.enabledAt))
+        if let export = table.enablingKinesisExport, group.readerCheckpoint(for: export.number) != nil {
+            reports.append(PartitionProgressReport(.exported, group.id, in: own, at: export.enabledAt))
         }
         return reports
     }
@@ -147,8 +147,8 @@ var messages: [Message] = []
             // An ancestor may still have to send the entries of a child's inherited items.
             guard let group = leaseholder(partition), !group.lineage.awaitsIndexes else { return false }
             // A partition that has never held an item has nothing to catch up on.
-            if context.settings.isImmediate, group.partition.newest != .zero,
-                !group.hasCaughtUp(index.id)
+            if context.settings.isImmediate, group.partition.newestTimestamp != .zero,
+                !group.isIndexCaughtUp(index.id)
             {
                 return false
             }

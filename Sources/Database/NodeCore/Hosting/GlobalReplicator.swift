@@ -11,7 +11,7 @@ import RaftGroups
 /// Receives and sends replication batches between regions.
 struct GlobalReplicator {
 /// Replication batches that wait for a leader.
-private var heldBatches = HeldBatches()
+private var heldBatches = BatchesAwaitingLeader()
 /// Replication batches that wait for write capacity.
 private var throttledBatches = ThrottledBatches()
 
@@ -21,8 +21,8 @@ var hasWaitingBatches: Bool { !self.heldBatches.isEmpty || !self.throttledBatche
     ///
     /// `until` is the deadline of a batch that has already been waiting for a leader.
     mutating func receiveBatch(_ message: ReplicationBatch, until: Instant? = nil, _ context: inout NodeContext) {
-        guard let table = context.catalog.layout(named: message.table),
-            table.acceptsChanges(for: message.id, joined: message.joined)
+        guard let table = context.catalog.tableLayout(named: message.table),
+            table.acceptsRemoteChanges(for: message.id, joined: message.joined)
                 || context.settings.bug == .namesakeFed
         else {
             // A new replica's backfill can arrive before the replica is created.
@@ -57,7 +57,7 @@ var hasWaitingBatches: Bool { !self.heldBatches.isEmpty || !self.throttledBatche
             return
         }
         // Backfills and horizon queries have a chunk number and consume no capacity.
-        if message.chunk == 0, self.throttledBatches.holds(group.id) {
+        if message.chunk == 0, self.throttledBatches.hasBatches(for: group.id) {
             return self.throttleBatch(message, for: group, &context)
         }
         var reader = ByteReader(message.batch)
@@ -68,7 +68,7 @@ var hasWaitingBatches: Bool { !self.heldBatches.isEmpty || !self.throttledBatche
         // One parent's part reached the child of a merge, which needs the whole batch resent.
         guard case .following = batch.extent else { return self.rejectBatch(message, &context) }
         let inbound = group.partition.inbound
-        let have = inbound.ordinal(source: batch.source, epoch: batch.epoch)
+        let have = inbound.lastReceivedOrdinal(source: batch.source, epoch: batch.epoch)
         var response = self.makeResponse(.gap(have: have, sentAt: batch.sentAt), to: batch, in: message, context)
         response.keys = own
         context.outbox.send(.replicated(response), to: message.sourceNode)
@@ -77,7 +77,7 @@ var hasWaitingBatches: Bool { !self.heldBatches.isEmpty || !self.throttledBatche
     /// Holds a batch for a retry, or rejects it if it has expired or the buffer is full.
     mutating func holdBatch(_ message: ReplicationBatch, until: Instant? = nil, _ context: inout NodeContext) {
         let until = until ?? context.turn.now + NodeLimits.heldBatchTimeout
-        if until > context.turn.now, self.heldBatches.hold(message, until: until) { return }
+        if until > context.turn.now, self.heldBatches.holdBatch(message, until: until) { return }
         self.rejectBatch(message, &context)
     }
 
@@ -93,7 +93,7 @@ var hasWaitingBatches: Bool { !self.heldBatches.isEmpty || !self.throttledBatche
             {
                 continue
             }
-            for var message in self.throttledBatches.release(partition) {
+            for var message in self.throttledBatches.takeBatches(for: partition) {
                 message.isRelayed = false
                 self.receiveBatch(message, &context)
             }
@@ -126,7 +126,7 @@ var hasWaitingBatches: Bool { !self.heldBatches.isEmpty || !self.throttledBatche
     ///
     /// The leader may have changed, so each may be forwarded once more.
     mutating func retryHeldBatches(_ context: inout NodeContext) {
-        for entry in self.heldBatches.release() {
+        for entry in self.heldBatches.takeAll() {
             var message = entry.message
             message.isRelayed = false
             self.receiveBatch(message, until: entry.until, &context)
@@ -149,10 +149,10 @@ var hasWaitingBatches: Bool { !self.heldBatches.isEmpty || !self.throttledBatche
             response.outcome = .applied(upTo: ordinal)
         }
         guard
-            let unitsMax = context.admission.unitsLeft(for: batch, group, context.catalog, now: context.turn.now)
+            let unitsMax = context.admission.replicationUnitsLeft(for: batch, group, context.catalog, now: context.turn.now)
         else { return self.throttleBatch(message, for: group, &context) }
         do throws(StoreError) {
-            switch try group.evaluate(batch, unitsMax: unitsMax, &context.turn) {
+            switch try group.evaluateRemoteBatch(batch, unitsMax: unitsMax, &context.turn) {
             case .duplicate(let have):
                 response.outcome = .applied(upTo: have)
                 context.outbox.send(.replicated(response), to: message.sourceNode)
@@ -162,12 +162,12 @@ var hasWaitingBatches: Bool { !self.heldBatches.isEmpty || !self.throttledBatche
             case .malformed:
                 let source = context.settings.layout.name(of: batch.source)
                 let text = "changes of \(message.table) that \(source) sent cannot be applied"
-                context.outbox.add(.logWarning(text))
+                context.outbox.addEffect(.logWarning(text))
             case .proposal(let proposal, let counts):
                 guard let index = try? group.propose(proposal, &context.turn) else {
                     return self.holdBatch(message, until: until, &context)
                 }
-                context.admission.charge(counts.costs, group, context.catalog, now: context.turn.now)
+                context.admission.chargeReplicatedWrites(counts.costs, group, context.catalog, now: context.turn.now)
                 if let ordinal = counts.cutAt {
                     response.outcome = .gap(have: ordinal, sentAt: batch.sentAt)
                     if counts.isOutOfUnits {
@@ -185,7 +185,7 @@ var hasWaitingBatches: Bool { !self.heldBatches.isEmpty || !self.throttledBatche
                 }
                 if !batch.changes.isEmpty, !counts.isOutOfUnits {
                     let bytes = message.batch.count
-                    context.admission.usage.recordReplication(bytes: bytes, from: batch.source, of: group.home)
+                    context.admission.usage.recordReplication(bytes: bytes, from: batch.source, of: group.tableOrIndex)
                 }
                 context.respondWhenApplied(index, in: group, with: .replication(message, response))
             }
@@ -195,8 +195,8 @@ var hasWaitingBatches: Bool { !self.heldBatches.isEmpty || !self.throttledBatche
     }
 
     /// Sends a local leader's changes to another region.
-    func sendReplicationBatch(_ shipment: ReplicationSend, of group: PartitionReplica, _ context: inout NodeContext) {
-        guard let table = context.catalog.position(of: group.home),
+    func sendReplicationBatch(_ shipment: OutgoingReplicationBatch, of group: PartitionReplica, _ context: inout NodeContext) {
+        guard let table = context.catalog.tablePosition(of: group.tableOrIndex),
             let global = context.catalog.tables[table].global
         else { return }
         let message = ReplicationBatch(
@@ -230,7 +230,7 @@ var hasWaitingBatches: Bool { !self.heldBatches.isEmpty || !self.throttledBatche
             for partition in context.catalog.partitions(of: context.catalog.tables[position].id) {
                 guard let group = context.groups[partition: partition.id], group.canContinueBackfill
                 else { continue }
-                context.turn.schedule.markDirty(group)
+                context.turn.scheduler.markDirty(group)
             }
         }
     }
@@ -247,9 +247,9 @@ extension ReplicationBatch {
     }
 }
 
-extension GroupTable {
+extension RaftReplicaRegistry {
     /// Applies the current pauses to all partitions; their logs retain the unsent changes.
-    func applyReplicationPauses(_ turn: inout Turn) {
+    func applyReplicationPauses(_ turn: inout EventLoopContext) {
         for case let group? in self.partitions { group.applyReplicationPauses(&turn) }
     }
 }

@@ -61,10 +61,10 @@ if context.turn.peers.liveness.unresponsiveCount(now: context.turn.now) > 0 {
     /// Transfers leadership to the preferred replica once it is stable and caught up.
     ///
     /// Otherwise leaders would stay unbalanced after a failover.
-    func returnLeadership(_ group: GroupReplica, to preferred: ReplicaID, _ context: inout NodeContext) -> Bool {
+    func returnLeadership(_ group: RaftGroupReplica, to preferred: ReplicaID, _ context: inout NodeContext) -> Bool {
         guard preferred != group.replica, !context.drain.isDraining(preferred.node, now: context.turn.now),
             let peer = context.turn.peers.liveness[preferred.node], peer.isConnected, !peer.isLost,
-            context.turn.now.since(peer.aliveSince) > NodeTiming.returnDelay,
+            context.turn.now.since(peer.aliveSince) > NodeTiming.leaderReturnDelay,
             // With a stale catalog, the new leader would transfer it straight back.
             group.members.epoch <= context.catalog.version,
             let status = group.peers.first(where: { $0.peer == preferred }),

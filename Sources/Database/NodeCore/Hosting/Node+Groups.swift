@@ -16,11 +16,11 @@ extension Node {
         to: ReplicaID,
         _ message: RaftMessage
     ) {
-        guard self.context.identity?.sharesDisk(with: to) == true else { return }
+        guard self.context.identity?.isSameNodeIncarnation(as: to) == true else { return }
         guard let group = self.replicas.findOrCreateReplica(id, as: to, &self.context) else {
             // The sender's catalog may already have a new group that the local one lacks.
             if message.canStartReplica, self.replicas.earlyMessages.count < NodeLimits.earlyMessagesMax {
-                self.replicas.earlyMessages.append(EarlyMessage(group: id, from: from, to: to, message: message))
+                self.replicas.earlyMessages.append(BufferedRaftMessage(group: id, from: from, to: to, message: message))
             }
             return
         }
@@ -28,11 +28,11 @@ extension Node {
         if case .append = message, (group as? PartitionReplica)?.awaitsSeal == true {
             self.context.outbox.send(.partitionEnded(id), to: from.node)
         }
-        if self.context.catalog.isArriving(to, in: group) {
-            self.rebalancer.traffic.recordReceived(message.entryBytes)
+        if self.context.catalog.isMoveTarget(to, in: group) {
+            self.rebalancer.throttle.recordReceived(bytes: message.entryBytes)
         }
         // A replica with an abandoned snapshot is empty until it resets, and must not acknowledge.
-        if group.receive(message, from: from, &self.context.turn) { self.finishStep(of: group) }
+        if group.receiveRaftMessage(message, from: from, &self.context.turn) { self.finishStep(of: group) }
     }
 
     /// Delivers the buffered messages of groups that the local catalog now lists.
@@ -77,25 +77,25 @@ extension Node {
     }
 
     mutating func tickGroups() {
-        self.context.turn.schedule.resumeUnfinished()
+        self.context.turn.scheduler.scheduleDeferredFlushes()
         guard self.context.timers.isDue(every: 2) else { return }
-        for group in self.context.turn.schedule.takeTicking() {
-            group.tick(&self.context.turn)
+        for group in self.context.turn.scheduler.takeReplicasToTick() {
+            group.tickRaft(&self.context.turn)
             self.finishStep(of: group)
         }
     }
 
     /// Executes a replica's outputs after an input, and schedules its end-of-turn flush.
-    mutating func finishStep(of group: GroupReplica) {
+    mutating func finishStep(of group: RaftGroupReplica) {
         self.executeOutputs(of: group)
-        self.context.turn.schedule.markDirty(group)
+        self.context.turn.scheduler.markDirty(group)
     }
 
     /// Ends the turn for one replica: flushes Raft, feeds its readers and persists its state.
-    mutating func flush(_ group: GroupReplica) {
+    mutating func flush(_ group: RaftGroupReplica) {
         guard group.isHosted else { return }
-        defer { group.checkLog(&self.context.turn) }
-        guard group.flush(&self.context.turn) else { return }
+        defer { group.propagateLogError(&self.context.turn) }
+        guard group.flushRaft(&self.context.turn) else { return }
         self.executeOutputs(of: group)
         if let group = group as? PartitionReplica, group.hasReaders, group.isHosted {
             self.feedReaders(of: group)
@@ -109,13 +109,13 @@ extension Node {
             group.transferToChildren(&self.context.turn)
             self.executeOutputs(of: group)
             guard group.isHosted else { return }
-            group.trimFeed()
+            group.trimChangeFeedCache()
         }
         if self.context.features.hasStrongTables, group.needsVoterFlush {
-            self.context.features.recordUse(group)
+            self.context.features.recordFeatures(of: group)
             group.flushVoter(&self.context.turn)
             self.executeOutputs(of: group)
-            for action in self.strong.applyCommitted(group, &self.context.admission, self.context.catalog, &self.context.turn) {
+            for action in self.strong.applyCommittedEntries(group, &self.context.admission, self.context.catalog, &self.context.turn) {
                 self.performStrongAction(action, group)
             }
         }
@@ -124,23 +124,23 @@ extension Node {
             self.executeOutputs(of: group)
             self.feedIndexes(group)
             guard group.isHosted else { return }
-            group.feedArchive(&self.context.turn)
+            group.archivePendingEntries(&self.context.turn)
             self.executeOutputs(of: group)
         }
     }
 
     /// Executes a replica's outputs in order.
-    mutating func executeOutputs(of group: GroupReplica) {
+    mutating func executeOutputs(of group: RaftGroupReplica) {
         guard self.context.turn.hasOutputs else { return }
         var outputs = self.context.turn.takeOutputs()
         for index in outputs.indices {
             // Moved out, not copied.
-            var output = GroupOutput.becameFollower
+            var output = ReplicaOutput.becameFollower
             swap(&output, &outputs[index])
             switch consume output {
             case .send(let message, let peer):
-                if self.context.catalog.isArriving(peer, in: group) {
-                    self.rebalancer.traffic.recordSent(message.entryBytes)
+                if self.context.catalog.isMoveTarget(peer, in: group) {
+                    self.rebalancer.throttle.recordSent(bytes: message.entryBytes)
                 }
                 let raft = Message.raft(group.id, from: group.replica, to: peer, message)
                 self.context.outbox.send(raft, to: peer.node)
@@ -151,13 +151,13 @@ extension Node {
             case .becameFollower: self.snapshots.cancelSnapshots(of: group.id, &self.context)
             case .snapshotNeeded(let peer): self.snapshots.beginSnapshot(group, to: peer, &self.rebalancer, &self.context)
             case .transferProgressed(let group):
-                guard let report = RepartitionReporter.report(ofParent: group, now: self.context.turn.now) else {
+                guard let report = RepartitionReporter.makeTransferReport(ofParent: group, now: self.context.turn.now) else {
                     break
                 }
                 self.sendToCatalogLeader(.lineage(report))
-            case .archive(let write): self.context.outbox.add(.archive(write))
+            case .archive(let write): self.context.outbox.addEffect(.archive(write))
             case .vote(let message, let node, let group):
-                guard let envelope = QuorumEnvelope(message, of: group, self.context.catalog) else { break }
+                guard let envelope = QuorumMessageEnvelope(message, of: group, self.context.catalog) else { break }
                 self.context.outbox.send(.quorum(envelope), to: node)
             case .rejected(let ticket, let rejection):
                 self.performStrongAction(self.strong.handleRejection(ticket, rejection), nil)
@@ -167,13 +167,13 @@ extension Node {
             }
         }
         outputs.clear()
-        self.context.turn.recycle(&outputs)
+        self.context.turn.recycleOutputBuffer(&outputs)
     }
 
     /// Activates a new leader that has applied all entries of earlier terms.
     private mutating func beginLeading(_ group: PartitionReplica) {
         group.beginLeading(&self.context.turn)
-        self.context.features.recordUse(group)
+        self.context.features.recordFeatures(of: group)
         if let ready = ProgressReporter.readyReport(of: group, self.context) { self.sendToCatalogLeader(ready) }
     }
 
@@ -183,8 +183,8 @@ extension Node {
     /// old.
     mutating func sweepTombstones() {
         let now = self.context.turn.clocks.unskewed.nanoseconds
-        let age = self.context.settings.time.span(of: .tombstoneAge)
-        let period = self.context.settings.time.span(of: .tombstoneSweep)
+        let age = self.context.settings.timeScale.scaledDuration(of: .tombstoneAge)
+        let period = self.context.settings.timeScale.scaledDuration(of: .tombstoneSweep)
         guard now > age else { return }
         for case let group? in self.context.groups.partitions {
             group.sweepTombstones(before: now - age, every: period, &self.context.turn)
@@ -193,10 +193,10 @@ extension Node {
     }
 
     /// Routes a message to an MRSC partition's voter; the sender retransmits dropped messages.
-    mutating func receive(_ envelope: QuorumEnvelope) {
-        guard let partition = envelope.partition(in: self.context.catalog) else { return }
+    mutating func receive(_ envelope: QuorumMessageEnvelope) {
+        guard let partition = envelope.findPartition(in: self.context.catalog) else { return }
         if let group = self.context.groups[partition: partition.id], group.isLeader {
-            group.receive(envelope.message, &self.context.turn)
+            group.receiveQuorumMessage(envelope.message, &self.context.turn)
             self.executeOutputs(of: group)
         } else if !envelope.isRelayed, let node = self.context.forwardingTarget(for: partition) {
             var relayed = envelope
@@ -207,7 +207,7 @@ extension Node {
 }
 
 /// A Raft message for a group that the local catalog does not list yet.
-struct EarlyMessage {
+struct BufferedRaftMessage {
     let group: PartitionID
     let from: ReplicaID
     let to: ReplicaID

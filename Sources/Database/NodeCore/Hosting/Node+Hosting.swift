@@ -27,7 +27,7 @@ extension Node {
             return
         }
         self.snapshots.cancelSnapshots(of: id, &self.context)
-        StoredGroup(id, self.context.turn.storage).erase()
+        RaftGroupStorage(id, self.context.turn.storage).erase()
         self.replicas.erased.append(id)
         guard let group = self.context.groups.remove(id) else { return }
         // A partition that has only moved continues on other nodes.
@@ -63,14 +63,14 @@ extension Node {
             self.reconcilePlacement(of: id)
         }
         self.context.updateStableMembers()
-        for table in self.context.catalog.sealedTables + self.context.catalog.tables { self.replicas.refreshSubscribers(of: table.id, &self.context) }
-        for home in self.context.catalog.hosted { self.replicas.refreshLineage(of: home, &self.context) }
+        for table in self.context.catalog.deletedTables + self.context.catalog.tables { self.replicas.refreshSubscribers(of: table.id, &self.context) }
+        for home in self.context.catalog.hostedTableIDs { self.replicas.refreshLineage(of: home, &self.context) }
         for table in self.context.catalog.tables { self.tables.reconciler.tableDidChange(table) }
         for id in self.tables.trackedTables(self.context).subtracting(self.context.catalog.tableAndIndexIDs) { self.tables.removeTableState(id, &self.context) }
     }
 
     /// Updates the local groups after a step of a split or merge.
-    mutating func applyToGroups(_ change: Catalog.LineageChange) {
+    mutating func applyToGroups(_ change: Catalog.RepartitionEffect) {
         for id in change.dropped { self.dropReplica(id) }
         self.bootstrapPartitions(change.created.compactMap { self.context.catalog.map.partition($0) })
         self.replicas.refreshLineage(of: change.table, &self.context)

@@ -15,20 +15,20 @@ import RaftGroups
 extension Node {
     /// Sends pending changes to every index of a partition that this node leads.
     mutating func feedIndexes(_ group: PartitionReplica) {
-        let indexes = group.indexesToFeed(&self.context.turn)
+        let indexes = group.indexesToUpdate(&self.context.turn)
         guard !indexes.isEmpty else { return }
         for index in indexes {
-            group.feedIndex(index, self.context.catalog.map, &self.context.turn)
+            group.sendIndexUpdates(index, self.context.catalog.map, &self.context.turn)
             self.executeOutputs(of: group)
             group.recordIndexCursor(index, &self.context.turn)
         }
-        group.trimFeed()
+        group.trimChangeFeedCache()
     }
 
     /// Sends part of a batch to the leader of an index partition or child, if one is known.
     mutating func sendFeedBatch(
-        _ batch: FeedBatch,
-        _ origin: FeedPartID,
+        _ batch: ChangeFeedBatch,
+        _ origin: FeedBatchPartID,
         to id: PartitionID,
         of group: PartitionReplica
     ) {
@@ -39,20 +39,20 @@ extension Node {
             case .transfer(let transferBatch): .transferBatch(transferBatch)
             }
         if self.context.localLeader(of: id) != nil {
-            group.markPartSent(origin)
+            group.markBatchPartSent(origin)
             self.perform(work, on: id, for: .feed(origin))
         } else if let node = self.context.forwardingTarget(for: partition) {
-            group.markPartSent(origin)
+            group.markBatchPartSent(origin)
             let deadline = self.context.turn.now + NodeLimits.forwardTimeout
-            let call = self.context.requests.registerCall(node, .feed(origin), in: id, until: deadline)
+            let call = self.context.requests.registerPeerCall(node, .feed(origin), in: id, until: deadline)
             self.context.outbox.send(.work(call: call, id, work), to: node)
         }
     }
 
-    mutating func handleFeedResult(_ origin: FeedPartID, _ result: WorkResult) {
+    mutating func handleFeedResult(_ origin: FeedBatchPartID, _ result: PartitionWorkResult) {
         let isApplied = if case .written = result { true } else { false }
         guard let group = self.context.groups[partition: origin.source] else { return }
-        group.finishPart(origin, isApplied: isApplied, &self.context.turn)
+        group.handleBatchPartResult(origin, isApplied: isApplied, &self.context.turn)
         self.executeOutputs(of: group)
     }
 }

@@ -14,15 +14,15 @@ extension Node {
         guard self.context.identity == nil, boot == self.membership.boot else { return }
         self.context.identity = ReplicaID(node: self.context.settings.id, incarnation: incarnation)
         for origin in self.context.requests.abandonAll() { self.fail(origin, .internalServer) }
-        self.context.outbox.add(.adoptIncarnation(incarnation))
+        self.context.outbox.addEffect(.adoptIncarnation(incarnation))
         _ = self.replicas.createReplica(.catalog, members: .none, &self.context)
     }
 
     mutating func applyLayout(_ layout: ClusterLayout) {
         guard layout.version > self.context.settings.layout.version else { return }
-        let gone = layout.members.filter { $0.state == .gone && self.context.outbox.isMember($0.id) }
+        let gone = layout.members.filter { $0.state == .gone && self.context.outbox.isClusterMember($0.id) }
         self.context.settings.layout = layout
-        self.tables.reconciler.former = layout.former
+        self.tables.reconciler.formerRegions = layout.former
         self.context.outbox.updateMembers(layout)
         self.context.turn.peers.addNodes(from: layout, now: self.context.turn.now)
         for member in gone { self.handleConnectionClosed(member.id) }
@@ -40,7 +40,7 @@ extension Node {
     /// Advances replica moves on every tick, to minimize the time with an even number of voters.
     mutating func advanceMoves() {
         guard !self.context.catalog.nodeList.isBalanced else { return }
-        self.rebalancer.traffic.tick(bytesPerSecond: self.context.settings.moveBytesPerSecond * self.context.turn.copySpeedup)
+        self.rebalancer.throttle.replenishAllowance(bytesPerSecond: self.context.settings.moveBytesPerSecond * self.context.turn.copySpeedup)
         self.snapshots.resumeSnapshots(&self.rebalancer, &self.context)
         for id in [.catalog] + self.context.catalog.moves.inFlight.map(\.partition) {
             guard let group = self.context.groups[id], group.isReadyLeader, !group.isChangingMembers,
@@ -49,7 +49,7 @@ extension Node {
             let isDone = desired.isMet(by: group.members)
             if group.reconcileMembers(toward: desired, self.context.catalog, &self.context.turn) { self.finishStep(of: group) }
             guard let move = self.context.catalog.moves[id],
-                let report = RebalanceController.report(on: move, isDone: isDone, self.context.timers)
+                let report = RebalanceController.makeMoveReport(for: move, isDone: isDone, self.context.timers)
             else { continue }
             self.sendToCatalogLeader(report)
         }
@@ -58,7 +58,7 @@ extension Node {
     /// Transfers every local leadership; a group without a successor is retried on a later tick.
     mutating func transferAllLeaderships() {
         for case (let number, let group?) in self.context.groups.slots.enumerated() {
-            guard let successor = LeadershipDrain.successor(in: group, self.context.turn, number: number) else {
+            guard let successor = LeadershipDrain.chooseNextLeader(in: group, self.context.turn, number: number) else {
                 continue
             }
             group.transferLeadership(to: successor, &self.context.turn)

@@ -13,7 +13,7 @@ enum PartitionLoader {
     /// Returns the metadata that the partitions of a table or global index need.
     private static func descriptor(_ id: TableID, _ context: NodeContext) -> TableDescriptor? {
         var descriptor: TableDescriptor
-        if let table = context.catalog.liveOrSealedTable(id) {
+        if let table = context.catalog.liveOrDeletedTable(id) {
             descriptor = TableDescriptor(
                 id: table.id,
                 name: table.name,
@@ -21,7 +21,7 @@ enum PartitionLoader {
                 isGlobal: table.isGlobal && !table.isStrong,
                 locals: table.options.locals
             )
-        } else if let (table, index) = context.catalog.index(id) {
+        } else if let (table, index) = context.catalog.findGlobalIndex(id) {
             descriptor = TableDescriptor(
                 id: index.id,
                 name: table.name,
@@ -53,12 +53,12 @@ enum PartitionLoader {
     }
 
     /// Loads a partition from the store, or returns nil if the catalog does not list it.
-    static func restorePartition(_ stored: StoredGroup, _ context: NodeContext) throws(StoreError) -> Partition? {
+    static func restorePartition(_ stored: RaftGroupStorage, _ context: NodeContext) throws(StoreError) -> Partition? {
         let id = stored.id
         guard let home = context.catalog.tableID(of: id), let descriptor = self.descriptor(home, context),
             let placed = context.catalog.placement(of: id)
         else { return nil }
-        var partition = try Partition.restored(
+        var partition = try Partition.load(
             id: id,
             descriptor: descriptor,
             range: placed.range,
@@ -73,20 +73,20 @@ enum PartitionLoader {
 
     /// Replays the log entries that the item store had not persisted.
     private static func replay(
-        _ stored: StoredGroup,
+        _ stored: RaftGroupStorage,
         _ partition: inout Partition, _ context: NodeContext
     ) throws(StoreError) {
         let store = context.turn.store
-        try stored.replay(after: LogIndex(partition.appliedIndex)) { entry throws(StoreError) in
+        try stored.replayLog(after: LogIndex(partition.appliedIndex)) { entry throws(StoreError) in
             if entry.kind == .command {
-                _ = try partition.apply(entry.payload, at: entry.index.value, store)
+                _ = try partition.applyLogEntry(entry.payload, at: entry.index.value, store)
             } else {
                 partition.skipEntry(entry.index.value)
             }
         }
         partition.persistMeta(into: store)
-        try context.turn.storage.commitReplayed()
-        partition.turnCommitted()
+        try context.turn.storage.commitReplayedWrites()
+        partition.storeDidCommit()
     }
 
     /// Passes the injected bug and the history recording settings to a partition.
@@ -94,14 +94,14 @@ enum PartitionLoader {
         partition.bug = context.settings.bug
         guard context.settings.recordsApplies else { return }
         let initialMembers = context.catalog.initialPartitions(of: table)
-        partition.recordApplies(initialPartitions: initialMembers, isHybrid: context.settings.usesHybridClock)
+        partition.startRecordingWrites(initialPartitions: initialMembers, isHybrid: context.settings.usesHybridClock)
     }
 
     /// Returns the consumers of a table's changes; an index has none.
-    static func subscribers(of id: TableID, _ context: NodeContext) -> FeedSubscribers {
-        var readers = FeedSubscribers()
+    static func subscribers(of id: TableID, _ context: NodeContext) -> ChangeFeedSubscribers {
+        var readers = ChangeFeedSubscribers()
         readers.version = context.catalog.version
-        guard let table = context.catalog.liveOrSealedTable(id) else { return readers }
+        guard let table = context.catalog.liveOrDeletedTable(id) else { return readers }
         readers.isSealed = context.catalog.table(id) == nil
         let own = context.settings.region
         readers.table = table.name

@@ -11,7 +11,7 @@ import RaftGroups
 /// Creates and restores the Raft replicas that the catalog places on this node.
 struct ReplicaHost {
 /// Buffered Raft messages for groups that the local catalog does not list yet.
-var earlyMessages: [EarlyMessage] = []
+var earlyMessages: [BufferedRaftMessage] = []
 /// Whether a snapshot replaced the catalog and the local partitions are not yet updated.
 var catalogWasReplaced = false
 /// Groups that this turn has erased; until it is committed the store still shows them.
@@ -21,7 +21,7 @@ var erased: [PartitionID] = []
     /// empty.
     mutating func restoreGroups(_ context: inout NodeContext) throws(StoreError) {
         guard let identity = context.identity else { return }
-        guard StoredGroup(.catalog, context.turn.storage).metadata != nil else {
+        guard RaftGroupStorage(.catalog, context.turn.storage).metadata != nil else {
             // A later node or incarnation learns the membership from the catalog leader.
             let isInitialMember = context.settings.layout.member(identity.node).isInitialMember
             let isFirst = isInitialMember && identity.incarnation == 1
@@ -30,9 +30,9 @@ var erased: [PartitionID] = []
         }
         try CatalogStorage.restorePreservedCatalog(&context)
         _ = try self.restoreGroup(.catalog, as: identity, &context)
-        for (partition, _) in context.catalog.placed {
+        for (partition, _) in context.catalog.placedPartitions {
             guard let replica = context.ownReplica(of: partition.id) else { continue }
-            if StoredGroup(partition.id, context.turn.storage).metadata != nil {
+            if RaftGroupStorage(partition.id, context.turn.storage).metadata != nil {
                 _ = try self.restoreGroup(partition.id, as: replica, &context)
             } else {
                 // The command was applied, but the turn that created the replica was not committed.
@@ -48,8 +48,8 @@ var erased: [PartitionID] = []
     private func restoreGroup(
         _ id: PartitionID,
         as identity: ReplicaID, _ context: inout NodeContext
-    ) throws(StoreError) -> GroupReplica? {
-        let stored = StoredGroup(id, context.turn.storage)
+    ) throws(StoreError) -> RaftGroupReplica? {
+        let stored = RaftGroupStorage(id, context.turn.storage)
         guard stored.metadata?.isInstalling != true else {
             // A snapshot was interrupted: the replica restarts empty but keeps its vote.
             stored.eraseKeepingVote()
@@ -59,7 +59,7 @@ var erased: [PartitionID] = []
             let (applied, saved) = try CatalogStorage.restoreCatalog(stored, &context)
             let replica = try stored.restoreRaftState(applied: applied)
             let group = self.hostReplica(stored, identity, replica, nil, &context)
-            context.groups.catalog?.restored(savedThrough: saved)
+            context.groups.catalog?.didRestoreCheckpoint(through: saved)
             return group
         }
         let partition = try PartitionLoader.restorePartition(stored, context)
@@ -69,22 +69,22 @@ var erased: [PartitionID] = []
 
     /// Creates and hosts a replica; `partition` is nil for the catalog and for a removed partition.
     private func hostReplica(
-        _ stored: StoredGroup,
+        _ stored: RaftGroupStorage,
         _ identity: ReplicaID,
         _ restored: RestoredRaftState,
         _ partition: Partition?, _ context: inout NodeContext
-    ) -> GroupReplica {
-        let group: GroupReplica
+    ) -> RaftGroupReplica {
+        let group: RaftGroupReplica
         if let partition {
             let replica = PartitionReplica(stored, identity, restored, partition, &context.turn)
-            replica.setInitialReaders(PartitionLoader.subscribers(of: replica.home, context))
+            replica.setInitialSubscribers(PartitionLoader.subscribers(of: replica.tableOrIndex, context))
             replica.setLineage(ReplicaLineage(of: replica.id, context.catalog))
-            context.features.recordUse(replica)
+            context.features.recordFeatures(of: replica)
             group = replica
         } else if stored.id == .catalog {
             group = CatalogReplica(stored, identity, restored, &context.turn)
         } else {
-            group = GroupReplica(stored, identity, restored, &context.turn)
+            group = RaftGroupReplica(stored, identity, restored, &context.turn)
         }
         context.groups.insert(group, &context.turn)
         return group
@@ -94,16 +94,16 @@ var erased: [PartitionID] = []
     ///
     /// A replica must never forget its vote or acknowledged entries, even if the catalog forgot the
     /// replica.
-    mutating func createReplica(_ id: PartitionID, members: Configuration, _ context: inout NodeContext) -> GroupReplica? {
+    mutating func createReplica(_ id: PartitionID, members: Configuration, _ context: inout NodeContext) -> RaftGroupReplica? {
         guard let identity = context.ownReplica(of: id), !self.erased.contains(id) else { return nil }
-        let stored = StoredGroup(id, context.turn.storage)
+        let stored = RaftGroupStorage(id, context.turn.storage)
         do throws(StoreError) {
             if stored.metadata != nil { return try self.restoreGroup(id, as: identity, &context) }
         } catch {
             context.turn.failure = error
             return nil
         }
-        let group = self.hostReplica(stored, identity, .fresh(members), PartitionLoader.emptyPartition(id, context), &context)
+        let group = self.hostReplica(stored, identity, .initial(members), PartitionLoader.emptyPartition(id, context), &context)
         group.bootstrap(with: members)
         return group
     }
@@ -112,7 +112,7 @@ var erased: [PartitionID] = []
     ///
     /// If the catalog assigns it here but it does not exist yet, it is created without members and
     /// learns them from its leader.
-    mutating func findOrCreateReplica(_ id: PartitionID, as name: ReplicaID, _ context: inout NodeContext) -> GroupReplica? {
+    mutating func findOrCreateReplica(_ id: PartitionID, as name: ReplicaID, _ context: inout NodeContext) -> RaftGroupReplica? {
         if let group = context.groups[id] { return group.replica == name ? group : nil }
         return context.ownReplica(of: id) == name ? self.createReplica(id, members: .none, &context) : nil
     }
@@ -120,7 +120,7 @@ var erased: [PartitionID] = []
     /// Creates a new partition's replica if this node is one of its initial members.
     ///
     /// Any other node waits for the group's leader to add it.
-    mutating func bootstrapPartition(_ partition: PlacedPartition, _ context: inout NodeContext) -> GroupReplica? {
+    mutating func bootstrapPartition(_ partition: PlacedPartition, _ context: inout NodeContext) -> RaftGroupReplica? {
         guard let identity = context.identity, partition.replicas.contains(identity),
             context.groups[partition.id] == nil
         else { return nil }
@@ -133,14 +133,14 @@ var erased: [PartitionID] = []
     ///
     /// The leader may be cut off from the catalog leader while its node-level lease stays valid. It
     /// would then serve requests meant for a new table of the same name.
-    func sendPartitionEnded(for group: GroupReplica, _ context: inout NodeContext) {
+    func sendPartitionEnded(for group: RaftGroupReplica, _ context: inout NodeContext) {
         guard let leader = group.followedLeader?.node, leader != context.settings.id else { return }
         context.outbox.send(.partitionEnded(group.id), to: leader)
     }
 
     /// Reloads the groups whose snapshot has ended, as at startup; call it after the commit.
     mutating func finishInstalling(_ context: inout NodeContext) {
-        let installed = context.turn.schedule.takeInstalled()
+        let installed = context.turn.scheduler.takeReplicasToReload()
         for id in installed {
             guard let former = context.groups.remove(id) else { continue }
             do throws(StoreError) {
@@ -151,7 +151,7 @@ var erased: [PartitionID] = []
         }
         if installed.contains(.catalog) { self.catalogWasReplaced = true }
         // Create the assigned replicas that do not exist yet.
-        for partition in context.catalog.hosted.flatMap(context.catalog.raftGroups(of:)) {
+        for partition in context.catalog.hostedTableIDs.flatMap(context.catalog.raftGroups(of:)) {
             _ = self.bootstrapPartition(partition, &context)
         }
     }
@@ -165,12 +165,12 @@ var erased: [PartitionID] = []
 
     /// Updates the consumers of a table's partitions after the table was changed or sealed.
     func refreshSubscribers(of id: TableID, _ context: inout NodeContext) {
-        guard let table = context.catalog.liveOrSealedTable(id) else { return }
-        context.features.recordUse(table)
+        guard let table = context.catalog.liveOrDeletedTable(id) else { return }
+        context.features.recordFeatures(of: table)
         let readers = PartitionLoader.subscribers(of: id, context)
         for partition in context.catalog.raftGroups(of: id) {
             guard let group = context.groups[partition: partition.id] else { continue }
-            group.updateReaders(readers, &context.turn)
+            group.updateSubscribers(readers, &context.turn)
             if group.awaitsSeal { self.sendPartitionEnded(for: group, &context) }
         }
     }

@@ -16,11 +16,11 @@ enum ReplicaMaintenance {
         if !context.settings.replicationDelay.isNone || context.timers.isDue(every: 25) {
             for case let group? in context.groups.partitions { group.releaseDelayedChanges(&context.turn) }
         }
-        if context.timers.isDue(every: 25) { context.groups.tickRegions(&context.turn) }
+        if context.timers.isDue(every: 25) { context.groups.runReplicationTimers(&context.turn) }
         if context.features.hasStrongTables, context.timers.isDue(every: 2) {
             // A voter runs its timers when it is flushed.
             for case let group? in context.groups.partitions where group.needsVoterFlush {
-                context.turn.schedule.markDirty(group)
+                context.turn.scheduler.markDirty(group)
             }
         }
         guard context.timers.isDue(every: 5) else { return }
@@ -28,8 +28,8 @@ enum ReplicaMaintenance {
             self.reconcileIndexReaders(&context)
             context.groups.enforceStreamRetention(bytesMax: context.settings.streamBytesMax, &context.turn)
         }
-        for case let group? in context.groups.partitions { group.tickIndexes(&context.turn) }
-        if context.features.hasBackups { ArchiveController.tick(context.groups, &context.turn) }
+        for case let group? in context.groups.partitions { group.scheduleIndexUpdates(&context.turn) }
+        if context.features.hasBackups { ArchiveController.advanceWatermarks(context.groups, &context.turn) }
     }
 
     /// The maximum number of partitions that one call of `sweepExpired` advances.
@@ -45,21 +45,21 @@ enum ReplicaMaintenance {
         where left > 0 && context.catalog.tables[position].options.timeToLive?.status == .enabled {
             let table = context.catalog.tables[position]
             guard let attribute = table.options.timeToLive?.attribute,
-                table.serves(in: context.settings.region)
+                table.isServing(in: context.settings.region)
             else { continue }
             for partition in context.catalog.partitions(of: table.id) where left > 0 {
                 let group = context.groups[partition: partition.id]
                 // A sweep must not race with a test that writes an expired item and reads it back.
                 let isImmediate = context.settings.isImmediate
-                if isImmediate { group?.deferFirstExpiry(&context.turn) }
-                let hasSwept = group?.sweepExpired(
+                if isImmediate { group?.deferFirstTTLSweep(&context.turn) }
+                let hasSwept = group?.sweepExpiredItems(
                     by: attribute,
                     keepsRecentWrites: isImmediate,
                     &context.turn
                 )
                 if hasSwept == true { left -= 1 }
             }
-            context.admission.usage.recordExpired(context.turn.takeExpiredCount(), of: table.id)
+            context.admission.usage.recordTTLDeletions(context.turn.takeExpiredCount(), of: table.id)
         }
     }
 

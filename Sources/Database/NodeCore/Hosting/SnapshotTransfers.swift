@@ -14,7 +14,7 @@ import RaftGroups
 struct OutgoingSnapshot {
     let group: PartitionID
     let peer: ReplicaID
-    let view: SnapshotID
+    let storeSnapshot: SnapshotID
     /// The log's base when the store snapshot was opened.
     let base: LogPosition
     let header: RaftSnapshotHeader
@@ -23,15 +23,15 @@ struct OutgoingSnapshot {
     /// Whether the next chunk is waiting for the ``RebalanceThrottle``.
     var isHeld = false
     /// The last entry sent; entries are sent up to the snapshot's applied index.
-    var sent: LogPosition
+    var lastSent: LogPosition
     /// The key space in which sending resumes, after the key `after`.
-    var space: StoreSpace
+    var space: StoreKeyspace
     var after: [UInt8]?
     var sequence: UInt64 = 0
     var isLastSent = false
     var deadline: Instant
 
-    func chunkBytes(_ settings: NodeSettings) -> Int {
+    func maxChunkBytes(_ settings: NodeSettings) -> Int {
         min(settings.snapshotChunkBytes, self.isThrottled ? NodeLimits.moveChunkBytes : .max)
     }
 }
@@ -45,14 +45,14 @@ extension SnapshotChunk {
 
 /// Sends and receives Raft snapshots, one acknowledged chunk at a time.
 struct SnapshotTransfers {
-private(set) var outgoingSnapshots: SlotTable<OutgoingSnapshot>
+private(set) var outgoingSnapshots: SlotMap<OutgoingSnapshot>
 
 /// Starts stream IDs at `firstGeneration`, so that they differ from an earlier process's.
-init(firstGeneration: UInt32) { self.outgoingSnapshots = SlotTable(firstGeneration: firstGeneration) }
+init(firstGeneration: UInt32) { self.outgoingSnapshots = SlotMap(firstGeneration: firstGeneration) }
 
-    private static let snapshotSpaces: [StoreSpace] = [.meta, .item, .ledger, .index, .transaction]
+    private static let snapshotSpaces: [StoreKeyspace] = [.meta, .item, .ledger, .index, .transaction]
 
-    mutating func beginSnapshot(_ group: GroupReplica, to peer: ReplicaID, _ rebalancer: inout RebalanceController, _ context: inout NodeContext) {
+    mutating func beginSnapshot(_ group: RaftGroupReplica, to peer: ReplicaID, _ rebalancer: inout RebalanceController, _ context: inout NodeContext) {
         let id = group.id
         guard self.outgoingSnapshots.ids(where: { $0.group == id && $0.peer == peer }).isEmpty
         else { return }
@@ -60,7 +60,7 @@ init(firstGeneration: UInt32) { self.outgoingSnapshots = SlotTable(firstGenerati
         // case the snapshot fails and is requested again.
         let base = group.logBounds.base
         guard self.outgoingSnapshots.count < NodeLimits.snapshotStreamsMax,
-            let metadata = StoredGroup(id, context.turn.storage).metadata, base.index <= metadata.applied
+            let metadata = RaftGroupStorage(id, context.turn.storage).metadata, base.index <= metadata.applied
         else { return group.snapshotEnded(to: peer, succeeded: false, now: context.turn.now) }
         group.snapshotBegan(to: peer, asOf: metadata.applied, now: context.turn.now)
         context.turn.storage.journal.pinLog(id)
@@ -68,17 +68,17 @@ init(firstGeneration: UInt32) { self.outgoingSnapshots = SlotTable(firstGenerati
             OutgoingSnapshot(
                 group: id,
                 peer: peer,
-                view: context.turn.store.openSnapshot(),
+                storeSnapshot: context.turn.store.openSnapshot(),
                 base: base,
                 header: RaftSnapshotHeader(
                     applied: metadata.applied,
                     members: metadata.members,
                     membersIndex: metadata.membersIndex
                 ),
-                isThrottled: context.catalog.isArriving(peer, in: group),
-                sent: base,
+                isThrottled: context.catalog.isMoveTarget(peer, in: group),
+                lastSent: base,
                 space: Self.snapshotSpaces[0],
-                deadline: context.turn.now + GroupTiming.snapshotTimeout
+                deadline: context.turn.now + RaftGroupTiming.snapshotTimeout
             )
         )
         self.sendSnapshotChunk(stream, &rebalancer, &context)
@@ -97,12 +97,12 @@ init(firstGeneration: UInt32) { self.outgoingSnapshots = SlotTable(firstGenerati
         guard var snapshot = self.outgoingSnapshots[stream],
             let group = context.groups[snapshot.group]
         else { return self.endSnapshot(stream, succeeded: false, &context) }
-        snapshot.isHeld = snapshot.isThrottled && !rebalancer.traffic.canSend
+        snapshot.isHeld = snapshot.isThrottled && !rebalancer.throttle.canSend
         if snapshot.isHeld {
             self.outgoingSnapshots[stream] = snapshot
             return
         }
-        let previous = snapshot.sent
+        let previous = snapshot.lastSent
         var entries: [Entry] = []
         var records: [SnapshotChunk.Record] = []
         do throws(StoreError) {
@@ -112,7 +112,7 @@ init(firstGeneration: UInt32) { self.outgoingSnapshots = SlotTable(firstGenerati
             context.turn.failure = error
             return self.endSnapshot(stream, succeeded: false, &context)
         }
-        snapshot.deadline = context.turn.now + GroupTiming.snapshotTimeout
+        snapshot.deadline = context.turn.now + RaftGroupTiming.snapshotTimeout
         let chunk = SnapshotChunk(
             group: snapshot.group,
             from: group.replica,
@@ -128,26 +128,26 @@ init(firstGeneration: UInt32) { self.outgoingSnapshots = SlotTable(firstGenerati
             records: records
         )
         self.outgoingSnapshots[stream] = snapshot
-        if snapshot.isThrottled { rebalancer.traffic.recordSent(chunk.bytes) }
+        if snapshot.isThrottled { rebalancer.throttle.recordSent(bytes: chunk.bytes) }
         context.outbox.send(.snapshotChunk(chunk), to: snapshot.peer.node)
     }
 
     /// Returns the next log entries, or none once the whole log is sent.
     private func readSnapshotEntries(_ snapshot: inout OutgoingSnapshot, _ context: NodeContext) throws(StoreError) -> [Entry] {
-        guard snapshot.sent.index < snapshot.header.applied else { return [] }
-        let entries = try context.turn.storage.journal.entries(
-            snapshot.group,
-            snapshot.sent.index.next,
+        guard snapshot.lastSent.index < snapshot.header.applied else { return [] }
+        let entries = try context.turn.storage.journal.readEntries(
+            of: snapshot.group,
+            from: snapshot.lastSent.index.next,
             through: min(
                 snapshot.header.applied,
-                snapshot.sent.index.advanced(by: ConsensusLimits.appendEntriesMax)
+                snapshot.lastSent.index.advanced(by: ConsensusLimits.appendEntriesMax)
             ),
-            bytesMax: snapshot.chunkBytes(context.settings)
+            bytesMax: snapshot.maxChunkBytes(context.settings)
         )
         guard let entries, let last = entries.last else {
             throw .corrupt("the log of group \(snapshot.group.number) lacks entries that it has")
         }
-        snapshot.sent = last.position
+        snapshot.lastSent = last.position
         return entries
     }
 
@@ -156,14 +156,14 @@ init(firstGeneration: UInt32) { self.outgoingSnapshots = SlotTable(firstGenerati
         into records: inout [SnapshotChunk.Record], _ context: NodeContext
     ) throws(StoreError) {
         var bytes = 0
-        let bytesMax = snapshot.chunkBytes(context.settings)
-        let end = PartitionKeys.end(snapshot.group)
+        let bytesMax = snapshot.maxChunkBytes(context.settings)
+        let end = PartitionStoreKeys.upperBound(of: snapshot.group)
         while bytes < bytesMax {
             let space = snapshot.space
-            let start = snapshot.after.map { $0 + [0] } ?? PartitionKeys.prefix(snapshot.group)
+            let start = snapshot.after.map { $0 + [0] } ?? PartitionStoreKeys.prefix(snapshot.group)
             var last: [UInt8]?
             try context.turn.store.scan(
-                snapshot: snapshot.view,
+                snapshot: snapshot.storeSnapshot,
                 space,
                 from: start,
                 to: end,
@@ -194,7 +194,7 @@ init(firstGeneration: UInt32) { self.outgoingSnapshots = SlotTable(firstGenerati
     }
 
     /// Implements ``Bug/snapshotWithoutEntries`` and ``Bug/snapshotWithoutMarks``.
-    private func isOmittedByBug(_ space: StoreSpace, _ context: NodeContext) -> Bool {
+    private func isOmittedByBug(_ space: StoreKeyspace, _ context: NodeContext) -> Bool {
         space == .index && context.settings.bug == .snapshotWithoutEntries
             || space == .transaction && context.settings.bug == .snapshotWithoutMarks
     }
@@ -228,11 +228,11 @@ init(firstGeneration: UInt32) { self.outgoingSnapshots = SlotTable(firstGenerati
 
     mutating func endSnapshot(_ stream: UInt64, succeeded: Bool, _ context: inout NodeContext) {
         guard let snapshot = self.outgoingSnapshots.remove(stream) else { return }
-        context.turn.store.closeSnapshot(snapshot.view)
+        context.turn.store.closeSnapshot(snapshot.storeSnapshot)
         context.turn.storage.journal.unpinLog(snapshot.group)
         guard let group = context.groups[snapshot.group] else { return }
         group.snapshotEnded(to: snapshot.peer, succeeded: succeeded, now: context.turn.now)
-        context.turn.schedule.markDirty(group)
+        context.turn.scheduler.markDirty(group)
     }
 
     mutating func cancelSnapshots(of group: PartitionID, _ context: inout NodeContext) {
@@ -251,11 +251,11 @@ init(firstGeneration: UInt32) { self.outgoingSnapshots = SlotTable(firstGenerati
 
     func receiveChunk(_ chunk: SnapshotChunk, _ rebalancer: inout RebalanceController, _ replicas: inout ReplicaHost, _ context: inout NodeContext) {
         guard let group = replicas.findOrCreateReplica(chunk.group, as: chunk.to, &context),
-            group.receive(chunk, &context.turn)
+            group.receiveSnapshotChunk(chunk, &context.turn)
         else { return }
         if chunk.group == .catalog, chunk.header != nil { CatalogStorage.preserveCatalog(context) }
-        if context.catalog.isArriving(chunk.to, in: group) {
-            rebalancer.traffic.recordReceived(chunk.bytes)
+        if context.catalog.isMoveTarget(chunk.to, in: group) {
+            rebalancer.throttle.recordReceived(bytes: chunk.bytes)
         }
         context.outbox.send(
             .snapshotReceived(

@@ -6,11 +6,11 @@ import Primitives
 import RaftGroups
 
 /// The states of changing global tables that the catalog leader has eagerSync with other regions.
-struct EagerTableSync {
-    struct Notice {
+struct GlobalTableSyncCache {
+    struct CachedRequest {
         let table: String
         let sender: NodeID
-        let notice: GlobalTableSyncRequest
+        let request: GlobalTableSyncRequest
         /// The catalog's version when the notice was last handled.
         var handledAt: UInt64
     }
@@ -18,7 +18,7 @@ struct EagerTableSync {
     fileprivate static let noticesMax = 64
 
     /// The latest state of each table from each sender.
-    fileprivate var notices: [Notice] = []
+    fileprivate var notices: [CachedRequest] = []
     /// The version of each table that was last sent to the other regions.
     fileprivate var sent: [TableID: UInt64] = [:]
 
@@ -32,11 +32,11 @@ struct EagerTableSync {
 /// changed, which has the effect of a repetition. The periodic rounds still repair any loss.
 extension CatalogController {
     mutating func cacheNotice(_ notice: GlobalTableSyncRequest, of table: String, from sender: NodeID, _ context: inout NodeContext) {
-        context.timers.beginEagerPeriod(now: context.turn.now)
+        context.timers.beginEagerReconcile(now: context.turn.now)
         self.eagerSync.notices.removeAll { $0.table == table && $0.sender == sender }
-        guard self.eagerSync.notices.count < EagerTableSync.noticesMax else { return }
+        guard self.eagerSync.notices.count < GlobalTableSyncCache.noticesMax else { return }
         self.eagerSync.notices.append(
-            .init(table: table, sender: sender, notice: notice, handledAt: context.catalog.version)
+            .init(table: table, sender: sender, request: notice, handledAt: context.catalog.version)
         )
     }
 
@@ -59,7 +59,7 @@ guard context.leadsCatalog(now: context.turn.now), context.groups[.catalog]?.wai
         for index in self.eagerSync.notices.indices
         where self.eagerSync.notices[index].handledAt != context.catalog.version {
             self.eagerSync.notices[index].handledAt = context.catalog.version
-            self.handleSyncRequest(self.eagerSync.notices[index].notice, isRepeated: true, &context)
+            self.handleSyncRequest(self.eagerSync.notices[index].request, isRepeated: true, &context)
         }
         // A round over a table with a proposal in flight would propose a stale change.
         guard context.groups[.catalog]?.waiterCount == 0 else { return }

@@ -4,7 +4,7 @@ import Primitives
 import RaftGroups
 
 /// A control plane request that waits at the catalog's leader for a table to become stable.
-struct TableWait {
+struct WaitingTableRequest {
     enum Stage {
         /// An earlier change is in progress. The client gets this error if it does not end in time.
         case queued(ServiceError)
@@ -30,7 +30,7 @@ extension CatalogController {
             return .succeed(request.response ?? .tableChanged(description))
         }
         self.tableWaits.append(
-            TableWait(
+            WaitingTableRequest(
                 request: request,
                 table: table.id,
                 stage: .committed(description),
@@ -47,7 +47,7 @@ extension CatalogController {
     /// - Returns: false if the caller is to return the error now.
     mutating func queue(
         _ operation: TableOperation,
-        _ origin: Origin,
+        _ origin: OperationOrigin,
         after error: ServiceError,
         until deadline: Instant, _ context: inout NodeContext
     ) -> Bool {
@@ -63,13 +63,13 @@ extension CatalogController {
         }
         let request = CatalogRequest(operation, origin, retryUntil: deadline, table: name)
         self.tableWaits.append(
-            TableWait(request: request, table: table.id, stage: .queued(error), deadline: deadline)
+            WaitingTableRequest(request: request, table: table.id, stage: .queued(error), deadline: deadline)
         )
         return true
     }
 
 /// Returns the next step of a held table change, which is `wait` until the table is ready.
-    mutating func release(_ wait: TableWait, _ context: inout NodeContext)  -> RouteAction {
+    mutating func release(_ wait: WaitingTableRequest, _ context: inout NodeContext)  -> RouteAction {
         let (request, table) = (wait.request, context.catalog.table(wait.table))
         let isOverdue = wait.deadline <= context.turn.now
         switch wait.stage {
@@ -106,7 +106,7 @@ extension CatalogController {
         case .update:
             // Only the catalog's leader learns which version of the table the other regions have.
             let awaitsRegions =
-                context.catalogLeader == context.settings.id && !self.reconciler.isKnownEverywhere(table)
+                context.catalogLeader == context.settings.id && !self.reconciler.isConfirmedByAllRegions(table)
             return self.isStable(table) && !awaitsRegions
         case .option(.updateTimeToLive):
             let status = table.options.timeToLive?.status

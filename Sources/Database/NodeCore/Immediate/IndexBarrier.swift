@@ -19,7 +19,7 @@ struct IndexBarrier {
 var unindexed: [UnindexedWrite] = []
 
     /// Holds a write's response until it is indexed, or returns false if it can be sent now.
-    mutating func holdUntilIndexed(_ pending: PendingResponse, _ group: GroupReplica, _ context: inout NodeContext) -> Bool {
+    mutating func holdUntilIndexed(_ pending: PendingResponse, _ group: RaftGroupReplica, _ context: inout NodeContext) -> Bool {
         guard pending.acknowledgesWrite,
             let entry = (group as? PartitionReplica)?.lastUnindexedEntry
         else { return false }
@@ -27,7 +27,7 @@ var unindexed: [UnindexedWrite] = []
         self.unindexed.append(
             UnindexedWrite(pending: pending, partition: group.id, entry: entry, deadline: deadline)
         )
-        context.turn.schedule.markDirty(group)
+        context.turn.scheduler.markDirty(group)
         return true
     }
 }

@@ -10,17 +10,17 @@ extension Node {
     /// within a single turn. Work that remains after the last round continues in the next turn.
     mutating func flushAndRelease() {
         for _ in 0..<NodeLimits.immediateRoundsMax {
-            while self.context.turn.schedule.hasNext, let group = self.context.turn.schedule.next() {
+            while self.context.turn.scheduler.hasNext, let group = self.context.turn.scheduler.nextReplicaToFlush() {
                 self.flush(group)
             }
             if !self.indexBarrier.unindexed.isEmpty { self.releaseIndexedWrites() }
-            if self.context.timers.isEager(now: self.context.turn.now) { self.reconcileEagerly() }
+            if self.context.timers.isReconcilingEagerly(now: self.context.turn.now) { self.reconcileEagerly() }
             if !self.tables.tableWaits.isEmpty { self.releaseTableWaits() }
             if !self.deliveryController.deliveries.isEmpty { 
 self.deliveryController.advanceDeliveries(&self.context)
-self.triggers.step(self.context.catalog, self.context.groups, &self.context.turn, &self.context.outbox)
+self.triggers.pollAndInvoke(self.context.catalog, self.context.groups, &self.context.turn, &self.context.outbox)
  }
-            guard self.context.turn.schedule.hasNext else { return }
+            guard self.context.turn.scheduler.hasNext else { return }
         }
     }
 

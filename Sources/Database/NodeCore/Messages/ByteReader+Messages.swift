@@ -3,36 +3,35 @@ import Primitives
 
 /// Decoders for fields that many messages share.
 extension ByteReader {
-    mutating func instant() throws(DecodingError) -> Instant {
-        Instant(nanoseconds: try self.u64())
+    mutating func readInstant() throws(DecodingError) -> Instant {
+        Instant(nanoseconds: try self.readU64())
     }
 
-    mutating func item() throws(DecodingError) -> Item { try Item(validating: try self.block()) }
+    mutating func readItem() throws(DecodingError) -> Item { try Item(validating: try self.readSizedBytes()) }
 
-    mutating func optionalItem() throws(DecodingError) -> Item? {
-        try self.bool() ? try self.item() : nil
+    mutating func readOptionalItem() throws(DecodingError) -> Item? {
+        try self.readBool() ? try self.readItem() : nil
     }
 
-    mutating func blocks() throws(DecodingError) -> [[UInt8]] {
+    mutating func readBlocks() throws(DecodingError) -> [[UInt8]] {
         var blocks: [[UInt8]] = []
-        for _ in 0..<(try self.count()) { blocks.append(try self.block()) }
+        for _ in 0..<(try self.readCount()) { blocks.append(try self.readSizedBytes()) }
         return blocks
     }
 
     /// Reads an integer that is small enough to be summed without overflow.
-    mutating func boundedInt(below bound: UInt64 = 1 << 48) throws(DecodingError) -> Int {
-        let value = try self.varint()
+    mutating func readBoundedInt(below bound: UInt64 = 1 << 48) throws(DecodingError) -> Int {
+        let value = try self.readVarint()
         guard value < bound else { throw DecodingError(offset: self.offset) }
         return Int(value)
     }
 
-    /// Capacity units.
-    mutating func units() throws(DecodingError) -> Int { try self.boundedInt(below: 1 << 32) }
+    mutating func readCapacityUnits() throws(DecodingError) -> Int { try self.readBoundedInt(below: 1 << 32) }
 }
 
 extension ByteWriter {
-    mutating func blocks(_ blocks: [[UInt8]]) {
-        self.varint(UInt64(blocks.count))
-        for block in blocks { self.block(block) }
+    mutating func writeBlocks(_ blocks: [[UInt8]]) {
+        self.writeVarint(UInt64(blocks.count))
+        for block in blocks { self.writeSizedBytes(block) }
     }
 }

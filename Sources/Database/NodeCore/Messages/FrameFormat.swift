@@ -17,34 +17,34 @@ public enum FrameFormat {
     public static let frameMax = 64 << 20
 
     /// The first bytes of every stream that `sender` dials.
-    public static func hello(from sender: NodeID, clusterKey: UInt64, formats: Formats = .own)
+    public static func encodeHello(from sender: NodeID, clusterKey: UInt64, formats: FormatVersions = .own)
         -> [UInt8]
     {
         var writer = ByteWriter(reserving: self.helloSize)
-        writer.u32(self.magic)
-        writer.u64(clusterKey)
-        writer.u16(sender.index)
-        return writer.bytes + self.helloResponse(formats)
+        writer.writeU32(self.magic)
+        writer.writeU64(clusterKey)
+        writer.writeU16(sender.index)
+        return writer.bytes + self.encodeHelloResponse(formats)
     }
 
-    public static func helloResponse(_ formats: Formats) -> [UInt8] {
+    public static func encodeHelloResponse(_ formats: FormatVersions) -> [UInt8] {
         var writer = ByteWriter(reserving: self.responseSize)
-        for format in [formats.oldest, formats.written, formats.newest] { writer.u16(format) }
+        for format in [formats.oldest, formats.written, formats.newest] { writer.writeU16(format) }
         return writer.bytes
     }
 
     /// Decodes a handshake response, or returns nil if it is incomplete.
-    public static func formats(inResponse bytes: [UInt8]) -> Formats? {
+    public static func decodeHelloResponse(_ bytes: [UInt8]) -> FormatVersions? {
         var reader = ByteReader(bytes)
-        return try? Formats(oldest: reader.u16(), written: reader.u16(), newest: reader.u16())
+        return try? FormatVersions(oldest: reader.readU16(), written: reader.readU16(), newest: reader.readU16())
     }
 
-    public static func append(_ message: Message, sentAt: Instant, to out: inout [UInt8]) {
+    public static func appendFrame(_ message: Message, sentAt: Instant, to out: inout [UInt8]) {
         let start = out.count
         var writer = ByteWriter()
         swap(&writer.bytes, &out)
-        writer.u32(0)
-        writer.u64(sentAt.nanoseconds)
+        writer.writeU32(0)
+        writer.writeU64(sentAt.nanoseconds)
         message.encode(into: &writer)
         let length = UInt32(writer.bytes.count - start - 4)
         writer.bytes.withUnsafeMutableBytes {
@@ -79,7 +79,7 @@ public struct FrameReader: Sendable {
     private var start = 0
     /// The connecting node, known once its hello has arrived.
     public private(set) var sender: NodeID?
-    public private(set) var formats: Formats?
+    public private(set) var formats: FormatVersions?
 
     /// The buffer capacity that a busy connection keeps between frames.
     public static let keptCapacity = 1 << 20
@@ -115,7 +115,7 @@ public struct FrameReader: Sendable {
     }
 
     /// The next whole frame, or nil while more bytes are needed.
-    public mutating func next() throws(FrameError) -> ReceivedFrame? {
+    public mutating func nextFrame() throws(FrameError) -> ReceivedFrame? {
         if self.sender == nil {
             guard try self.readHello() else { return nil }
         }
@@ -143,7 +143,7 @@ public struct FrameReader: Sendable {
         let high = self.buffer[self.start + size - 1]
         self.sender = NodeID(UInt16(low) | UInt16(high) << 8)
         let rest = self.start + size..<self.start + FrameFormat.helloSize
-        self.formats = FrameFormat.formats(inResponse: Array(self.buffer[rest]))
+        self.formats = FrameFormat.decodeHelloResponse(Array(self.buffer[rest]))
         self.start = rest.upperBound
         return true
     }

@@ -39,7 +39,7 @@ extension Message {
         let check = MessageValidator(
             sender: sender,
             layout: layout,
-            latest: ahead.overflow ? .max : ahead.partialValue
+            maxTimestamp: ahead.overflow ? .max : ahead.partialValue
         )
         do throws(InvalidMessageError) {
             try check.checkMessage(self)
@@ -56,21 +56,21 @@ private struct MessageValidator {
     let sender: NodeID
     let layout: ClusterLayout
     /// The latest time that a timestamp may have.
-    let latest: UInt64
+    let maxTimestamp: UInt64
 
     func checkMessage(_ message: Message) throws(InvalidMessageError) {
         switch message {
         case .raft(_, let from, let to, let raft):
             try self.checkSender(from)
             try self.checkNode(to.node)
-            if case .append(let append) = raft { try self.checkMembers(append.entries) }
+            if case .append(let append) = raft { try self.checkMembershipEntries(append.entries) }
         case .snapshotChunk(let chunk):
             try self.checkSender(chunk.from)
             try self.checkNode(chunk.to.node)
-            try self.checkMembers(chunk.entries)
-            try self.checkRecords(chunk.records)
+            try self.checkMembershipEntries(chunk.entries)
+            try self.checkSnapshotRecords(chunk.records)
         case .snapshotReceived(_, let from, _, _): try self.checkSender(from)
-        case .work(_, _, let work): try self.checkWork(work)
+        case .work(_, _, let work): try self.checkPartitionWork(work)
         case .workDone(_, .page(_, let next, _)):
             if let next { try self.checkKey(next) }
         case .partitionReport(_, let report):
@@ -80,7 +80,7 @@ private struct MessageValidator {
             try self.checkNode(batch.sourceNode)
             try self.checkRegion(batch.id.region)
             try self.checkTimestamp(batch.joined)
-            try self.checkChanges(batch.batch)
+            try self.checkChangeBatch(batch.batch)
         case .replicated(let response):
             try self.checkNode(response.leader)
             try self.checkRegion(response.destination)
@@ -120,7 +120,7 @@ private struct MessageValidator {
 
     private func checkTimestamp(_ timestamp: HybridTimestamp) throws(InvalidMessageError) {
         try self.checkRegion(timestamp.region)
-        guard timestamp.time <= self.latest else { throw .timestamp }
+        guard timestamp.time <= self.maxTimestamp else { throw .timestamp }
     }
 
     private func checkVersion(_ version: VersionVector) throws(InvalidMessageError) {
@@ -129,20 +129,20 @@ private struct MessageValidator {
     }
 
     /// Checks only the encoding, because members may be nodes of a layout that has not arrived yet.
-    private func checkMembers(_ entries: [Entry]) throws(InvalidMessageError) {
+    private func checkMembershipEntries(_ entries: [Entry]) throws(InvalidMessageError) {
         for entry in entries where entry.kind == .configuration {
             guard (try? Configuration(payload: entry.payload)) != nil else { throw .unreadable }
         }
     }
 
-    private func checkRecords(_ records: [SnapshotChunk.Record]) throws(InvalidMessageError) {
-        for record in records where record.space == StoreSpace.item.rawValue {
+    private func checkSnapshotRecords(_ records: [SnapshotChunk.Record]) throws(InvalidMessageError) {
+        for record in records where record.space == StoreKeyspace.item.rawValue {
             guard let item = try? ItemRecord(record.value) else { throw .unreadable }
             try self.checkVersion(item.version)
         }
     }
 
-    private func checkWork(_ work: PartitionWork) throws(InvalidMessageError) {
+    private func checkPartitionWork(_ work: PartitionWork) throws(InvalidMessageError) {
         switch work {
         case .read(let keys, _):
             for key in keys { try self.checkKey(key) }
@@ -158,7 +158,7 @@ private struct MessageValidator {
         }
     }
 
-    private func checkChanges(_ bytes: [UInt8]) throws(InvalidMessageError) {
+    private func checkChangeBatch(_ bytes: [UInt8]) throws(InvalidMessageError) {
         var reader = ByteReader(bytes)
         guard let batch = try? ChangeBatch(from: &reader) else { throw .unreadable }
         try self.checkRegion(batch.source)

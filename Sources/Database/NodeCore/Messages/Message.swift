@@ -42,7 +42,7 @@ public enum Message: Sendable {
 
     // Parts of operations that span partitions.
     indirect case work(call: UInt64, PartitionID, PartitionWork)
-    indirect case workDone(call: UInt64, WorkResult)
+    indirect case workDone(call: UInt64, PartitionWorkResult)
 
     /// Requests the catalog's commit index from its leader.
     case catalogFence(call: UInt64)
@@ -50,7 +50,7 @@ public enum Message: Sendable {
 
     /// A partition of a new table has a serving leader.
     case partitionReady(TableID, PartitionID)
-    indirect case partitionReport(TableID, PartitionReport)
+    indirect case partitionReport(TableID, PartitionProgressReport)
     /// The sender believes that a partition can never elect a leader again.
     case partitionLost(TableID, PartitionID)
     /// Notifies a partition leader that the sender's catalog has deleted its table or index.
@@ -58,17 +58,17 @@ public enum Message: Sendable {
     /// A group's leader is executing the move that command `since` started, or has finished it.
     indirect case moveReport(PartitionID, since: UInt64, isDone: Bool)
     /// Reports the progress of a split or merge to the catalog leader.
-    indirect case lineage(LineageReport)
+    indirect case lineage(ParentPartitionReport)
     /// Reports load to the catalog leader, which decides on splits and merges.
     indirect case partitionLoad(PartitionLoadReport)
     /// Synchronizes token buckets with the catalog leader while throttling is on (format 13).
-    indirect case capacity(CapacityUpdate)
+    indirect case capacity(TokenBucketSyncMessage)
 
     indirect case replicate(ReplicationBatch)
     indirect case replicated(ReplicationResponse)
 
     /// A message of an MRSC table's shared log (format 15 and later).
-    indirect case quorum(QuorumEnvelope)
+    indirect case quorum(QuorumMessageEnvelope)
     /// Requests that the leader of an MRSC table's first partition propose this region as survivor.
     case survive(PartitionID, log: UInt64)
     indirect case globalTable(GlobalTableSyncRequest)
@@ -88,10 +88,10 @@ extension Message {
     /// The first format that supports this message, or nil if all do.
     public var firstFormat: UInt16? {
         switch self {
-        case .clockReading: Formats.clocks
-        case .capacity, .trace: Formats.capacityAndTraces
-        case .quorum: Formats.strongTables
-        case .survive: Formats.survivors
+        case .clockReading: FormatVersions.clocks
+        case .capacity, .trace: FormatVersions.capacityAndTraces
+        case .quorum: FormatVersions.strongTables
+        case .survive: FormatVersions.survivors
         default: nil
         }
     }
@@ -100,7 +100,7 @@ extension Message {
     ///
     /// It is nil for messages that never carry them.
     public var withoutCommitTimes: Message? {
-        func undated(_ decided: [DecidedTransaction]) -> [DecidedTransaction] {
+        func removingCommitTimes(_ decided: [DecidedTransaction]) -> [DecidedTransaction] {
             decided.map {
                 DecidedTransaction($0.id, isCommitted: $0.isCommitted, writes: $0.writes)
             }
@@ -109,18 +109,18 @@ extension Message {
         case .work(let call, let partition, .transaction(.commit(let id, let writes, let note, _))):
             .work(call: call, partition, .transaction(.commit(id, writes: writes, note)))
         case .work(let call, let partition, .transaction(.applyDecisions(let decided))):
-            .work(call: call, partition, .transaction(.applyDecisions(undated(decided))))
+            .work(call: call, partition, .transaction(.applyDecisions(removingCommitTimes(decided))))
         case .workDone(let call, .transaction(.committed(let timestamps, _))):
             .workDone(call: call, .transaction(.committed(timestamps)))
         case .workDone(let call, .transaction(.resolved(let decided))):
-            .workDone(call: call, .transaction(.resolved(undated(decided))))
+            .workDone(call: call, .transaction(.resolved(removingCommitTimes(decided))))
         default: nil
         }
     }
 
     /// Replaces a read response with a redirect to `node` itself, so that the requester retries
     /// there.
-    public func withoutItems(of node: NodeID) -> Message {
+    public func redirectingReads(to node: NodeID) -> Message {
         switch self {
         case .workDone(let call, .items), .workDone(let call, .page):
             .workDone(call: call, .notLeader(hint: node))
@@ -153,9 +153,9 @@ public enum PartitionWork: Equatable, Sendable {
     /// One page of a scan over a range of keys.
     case page(ScanRange, isConsistent: Bool)
     /// Changes for a partition of a global index.
-    case index(IndexBatch)
+    case index(IndexUpdateBatch)
     /// Records that a parent partition transfers to its child.
-    case transferBatch(TransferBatch)
+    case transferBatch(PartitionTransferBatch)
     case transaction(TransactionWork)
     /// Lists the shards of the partition's streams.
     case shards
@@ -177,14 +177,14 @@ public struct WriteCost: Equatable, Sendable {
     /// Write units of the table.
     public var units: Int
     /// The units of each index whose entry changed.
-    public var indexes: [IndexUnits]
+    public var indexes: [IndexWriteUnits]
     /// Bytes of the collection; only in tables with local indexes.
-    public var collection: UInt64?
+    public var collectionBytes: UInt64?
 
-    public init(units: Int, indexes: [IndexUnits] = [], collection: UInt64? = nil) {
+    public init(units: Int, indexes: [IndexWriteUnits] = [], collectionBytes: UInt64? = nil) {
         self.units = units
         self.indexes = indexes
-        self.collection = collection
+        self.collectionBytes = collectionBytes
     }
 }
 
@@ -197,7 +197,7 @@ public struct ScanRange: Equatable, Sendable {
     public var itemsMax: Int
     public var bytesMax: Int
     /// The number of a local index, or zero.
-    public var local: UInt8
+    public var localIndex: UInt8
     /// Whether to return the full items instead of a local index's entries.
     public var fetchesItems: Bool
 
@@ -206,19 +206,19 @@ public struct ScanRange: Equatable, Sendable {
         after: [UInt8]?,
         itemsMax: Int,
         bytesMax: Int,
-        local: UInt8 = 0,
+        localIndex: UInt8 = 0,
         fetchesItems: Bool = false
     ) {
         self.keys = keys
         self.after = after
         self.itemsMax = itemsMax
         self.bytesMax = bytesMax
-        self.local = local
+        self.localIndex = localIndex
         self.fetchesItems = fetchesItems
     }
 }
 
-public enum WorkResult: Equatable, Sendable {
+public enum PartitionWorkResult: Equatable, Sendable {
     /// Packed items in request order, with nil for missing ones.
     ///
     /// The list is truncated if the items exceed the response size limit.
@@ -236,7 +236,7 @@ public enum WorkResult: Equatable, Sendable {
     /// An item collection would exceed its size limit.
     case collectionTooLarge
     /// The work was throttled and had no effect.
-    case throttled(Throttle)
+    case throttled(ThrottlingReason)
     /// The work failed on this node and had no effect.
     case failed
     /// The work may be in a log and may still be applied.

@@ -9,48 +9,48 @@ import Throttling
 
 extension SnapshotChunk {
     func encode(into writer: inout ByteWriter) {
-        writer.partition(self.group)
-        writer.replica(self.from)
-        writer.replica(self.to)
-        writer.varint(self.term)
-        writer.varint(self.base.index.value)
-        writer.varint(self.base.term.value)
-        writer.varint(self.stream)
-        writer.varint(self.sequence)
-        writer.bool(self.isLast)
-        writer.optional(self.header) { writer, beginning in
-            writer.varint(beginning.applied.value)
-            writer.varint(beginning.membersIndex.value)
+        writer.writePartitionID(self.group)
+        writer.writeReplicaID(self.from)
+        writer.writeReplicaID(self.to)
+        writer.writeVarint(self.term)
+        writer.writeVarint(self.base.index.value)
+        writer.writeVarint(self.base.term.value)
+        writer.writeVarint(self.stream)
+        writer.writeVarint(self.sequence)
+        writer.writeBool(self.isLast)
+        writer.writeOptional(self.header) { writer, beginning in
+            writer.writeVarint(beginning.applied.value)
+            writer.writeVarint(beginning.membersIndex.value)
             beginning.members.encode(into: &writer)
         }
-        writer.position(self.previous)
-        writer.entries(self.entries)
-        writer.varint(UInt64(self.records.count))
+        writer.writeLogPosition(self.previous)
+        writer.writeLogEntries(self.entries)
+        writer.writeVarint(UInt64(self.records.count))
         for record in self.records {
-            writer.u8(record.space)
-            writer.block(record.key)
-            writer.block(record.value)
+            writer.writeU8(record.space)
+            writer.writeSizedBytes(record.key)
+            writer.writeSizedBytes(record.value)
         }
     }
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
         self.init(
-            group: try reader.partition(),
-            from: try reader.replica(),
-            to: try reader.replica(),
-            term: try reader.varint(),
+            group: try reader.readPartitionID(),
+            from: try reader.readReplicaID(),
+            to: try reader.readReplicaID(),
+            term: try reader.readVarint(),
             base: LogPosition(
-                index: LogIndex(try reader.varint()),
-                term: Term(try reader.varint())
+                index: LogIndex(try reader.readVarint()),
+                term: Term(try reader.readVarint())
             ),
-            stream: try reader.varint(),
-            sequence: try reader.varint(),
-            isLast: try reader.bool(),
+            stream: try reader.readVarint(),
+            sequence: try reader.readVarint(),
+            isLast: try reader.readBool(),
             records: []
         )
-        if try reader.bool() {
-            let applied = LogIndex(try reader.varint())
-            let membersIndex = LogIndex(try reader.varint())
+        if try reader.readBool() {
+            let applied = LogIndex(try reader.readVarint())
+            let membersIndex = LogIndex(try reader.readVarint())
             let members = try Configuration(decoding: &reader)
             self.header = RaftSnapshotHeader(
                 applied: applied,
@@ -58,11 +58,11 @@ extension SnapshotChunk {
                 membersIndex: membersIndex
             )
         }
-        self.previous = try reader.position()
-        self.entries = try reader.entries(after: self.previous, atMost: Term(.max))
-        for _ in 0..<(try reader.count()) {
+        self.previous = try reader.readLogPosition()
+        self.entries = try reader.readLogEntries(after: self.previous, atMost: Term(.max))
+        for _ in 0..<(try reader.readCount()) {
             self.records.append(
-                Record(space: try reader.u8(), key: try reader.block(), value: try reader.block())
+                Record(space: try reader.readU8(), key: try reader.readSizedBytes(), value: try reader.readSizedBytes())
             )
         }
     }
@@ -72,57 +72,57 @@ extension PartitionWork {
     func encode(into writer: inout ByteWriter) {
         switch self {
         case .read(let keys, let isConsistent):
-            writer.u8(1)
-            writer.bool(isConsistent)
-            writer.blocks(keys)
+            writer.writeU8(1)
+            writer.writeBool(isConsistent)
+            writer.writeBlocks(keys)
         case .write(let table, let writes, let isCounted):
-            writer.u8(2)
-            writer.varint(table.number)
-            writer.bool(isCounted)
-            writer.varint(UInt64(writes.count))
+            writer.writeU8(2)
+            writer.writeVarint(table.number)
+            writer.writeBool(isCounted)
+            writer.writeVarint(UInt64(writes.count))
             for write in writes {
-                writer.block(write.key)
-                writer.optional(write.image) { $0.block($1) }
+                writer.writeSizedBytes(write.key)
+                writer.writeOptional(write.image) { $0.writeSizedBytes($1) }
             }
         case .page(let range, let isConsistent):
-            writer.u8(3)
-            writer.bool(isConsistent)
+            writer.writeU8(3)
+            writer.writeBool(isConsistent)
             range.encode(into: &writer)
         case .index(let batch):
-            writer.u8(4)
+            writer.writeU8(4)
             batch.encode(into: &writer)
         case .transaction(let work):
-            writer.u8(5)
+            writer.writeU8(5)
             work.encode(into: &writer)
-        case .shards: writer.u8(6)
+        case .shards: writer.writeU8(6)
         case .transferBatch(let transferBatch):
-            writer.u8(7)
+            writer.writeU8(7)
             transferBatch.encode(into: &writer)
         }
     }
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
-        switch try reader.u8() {
+        switch try reader.readU8() {
         case 1:
-            let isConsistent = try reader.bool()
-            self = .read(keys: try reader.blocks(), isConsistent: isConsistent)
+            let isConsistent = try reader.readBool()
+            self = .read(keys: try reader.readBlocks(), isConsistent: isConsistent)
         case 2:
-            let table = TableID(try reader.varint())
-            let isCounted = try reader.bool()
+            let table = TableID(try reader.readVarint())
+            let isCounted = try reader.readBool()
             var writes: [RecordWrite] = []
-            for _ in 0..<(try reader.count()) {
+            for _ in 0..<(try reader.readCount()) {
                 writes.append(
-                    RecordWrite(key: try reader.block(), image: try reader.optionalBlock())
+                    RecordWrite(key: try reader.readSizedBytes(), image: try reader.readOptionalBytes())
                 )
             }
             self = .write(table: table, writes, isCounted: isCounted)
         case 3:
-            let isConsistent = try reader.bool()
+            let isConsistent = try reader.readBool()
             self = .page(try ScanRange(decoding: &reader), isConsistent: isConsistent)
-        case 4: self = .index(try IndexBatch(from: &reader))
+        case 4: self = .index(try IndexUpdateBatch(from: &reader))
         case 5: self = .transaction(try TransactionWork(decoding: &reader))
         case 6: self = .shards
-        case 7: self = .transferBatch(try TransferBatch(from: &reader))
+        case 7: self = .transferBatch(try PartitionTransferBatch(from: &reader))
         default: throw DecodingError(offset: reader.offset)
         }
     }
@@ -131,107 +131,107 @@ extension PartitionWork {
 extension ScanRange {
     func encode(into writer: inout ByteWriter) {
         self.keys.encode(into: &writer)
-        writer.optional(self.after) { $0.block($1) }
-        writer.varint(UInt64(self.itemsMax))
-        writer.varint(UInt64(self.bytesMax))
-        writer.u8(self.local)
-        writer.bool(self.fetchesItems)
-        writer.bool(self.isBackward)
+        writer.writeOptional(self.after) { $0.writeSizedBytes($1) }
+        writer.writeVarint(UInt64(self.itemsMax))
+        writer.writeVarint(UInt64(self.bytesMax))
+        writer.writeU8(self.localIndex)
+        writer.writeBool(self.fetchesItems)
+        writer.writeBool(self.isBackward)
     }
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
         self.keys = try KeyRange(from: &reader)
-        self.after = try reader.optionalBlock()
-        self.itemsMax = Int(clamping: try reader.varint())
-        self.bytesMax = Int(clamping: try reader.varint())
-        self.local = try reader.u8()
-        self.fetchesItems = try reader.bool()
-        self.isBackward = try reader.bool()
+        self.after = try reader.readOptionalBytes()
+        self.itemsMax = Int(clamping: try reader.readVarint())
+        self.bytesMax = Int(clamping: try reader.readVarint())
+        self.localIndex = try reader.readU8()
+        self.fetchesItems = try reader.readBool()
+        self.isBackward = try reader.readBool()
     }
 }
 
-extension WorkResult {
+extension PartitionWorkResult {
     func encode(into writer: inout ByteWriter) {
         switch self {
         case .items(let items):
-            writer.u8(1)
-            writer.varint(UInt64(items.count))
-            for item in items { writer.optional(item) { $0.block($1) } }
+            writer.writeU8(1)
+            writer.writeVarint(UInt64(items.count))
+            for item in items { writer.writeOptional(item) { $0.writeSizedBytes($1) } }
         case .page(let items, let next, let bytes):
-            writer.u8(2)
-            writer.blocks(items)
-            writer.optional(next) { $0.block($1) }
-            writer.varint(UInt64(bytes))
+            writer.writeU8(2)
+            writer.writeBlocks(items)
+            writer.writeOptional(next) { $0.writeSizedBytes($1) }
+            writer.writeVarint(UInt64(bytes))
         case .written(let count, let costs):
-            writer.u8(3)
-            writer.varint(UInt64(count))
-            writer.varint(UInt64(costs.count))
+            writer.writeU8(3)
+            writer.writeVarint(UInt64(count))
+            writer.writeVarint(UInt64(costs.count))
             for cost in costs { cost.encode(into: &writer) }
         case .notLeader(let hint):
-            writer.u8(4)
-            writer.optional(hint) { $0.u16($1.index) }
-        case .failed: writer.u8(5)
-        case .collectionTooLarge: writer.u8(6)
-        case .unknown: writer.u8(7)
+            writer.writeU8(4)
+            writer.writeOptional(hint) { $0.writeU16($1.index) }
+        case .failed: writer.writeU8(5)
+        case .collectionTooLarge: writer.writeU8(6)
+        case .unknown: writer.writeU8(7)
         case .throttled(let throttle):
-            writer.u8(10)
+            writer.writeU8(10)
             throttle.encode(into: &writer)
         case .transaction(let result):
-            writer.u8(8)
+            writer.writeU8(8)
             result.encode(into: &writer)
         case .shards(let shards):
-            writer.u8(9)
-            writer.varint(UInt64(shards.count))
+            writer.writeU8(9)
+            writer.writeVarint(UInt64(shards.count))
             for shard in shards { shard.encode(into: &writer) }
         }
     }
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
-        switch try reader.u8() {
+        switch try reader.readU8() {
         case 1:
             var items: [[UInt8]?] = []
-            for _ in 0..<(try reader.count()) { items.append(try reader.optionalBlock()) }
+            for _ in 0..<(try reader.readCount()) { items.append(try reader.readOptionalBytes()) }
             self = .items(items)
         case 2:
-            let items = try reader.blocks()
-            let next = try reader.optionalBlock()
-            self = .page(items: items, next: next, bytes: Int(clamping: try reader.varint()))
+            let items = try reader.readBlocks()
+            let next = try reader.readOptionalBytes()
+            self = .page(items: items, next: next, bytes: Int(clamping: try reader.readVarint()))
         case 3:
-            let count = Int(clamping: try reader.varint())
+            let count = Int(clamping: try reader.readVarint())
             var costs: [WriteCost] = []
-            for _ in 0..<(try reader.count()) { costs.append(try WriteCost(decoding: &reader)) }
+            for _ in 0..<(try reader.readCount()) { costs.append(try WriteCost(decoding: &reader)) }
             self = .written(count: count, costs)
-        case 4: self = .notLeader(hint: try reader.optionalNode())
+        case 4: self = .notLeader(hint: try reader.readOptionalNodeID())
         case 5: self = .failed
         case 6: self = .collectionTooLarge
         case 7: self = .unknown
-        case 10: self = .throttled(try Throttle(decoding: &reader))
+        case 10: self = .throttled(try ThrottlingReason(decoding: &reader))
         case 8: self = .transaction(try TransactionResult(decoding: &reader))
         case 9:
             var shards: [StreamShard] = []
-            for _ in 0..<(try reader.count()) { shards.append(try StreamShard(from: &reader)) }
+            for _ in 0..<(try reader.readCount()) { shards.append(try StreamShard(from: &reader)) }
             self = .shards(shards)
         default: throw DecodingError(offset: reader.offset)
         }
     }
 }
 
-extension Throttle {
+extension ThrottlingReason {
     func encode(into writer: inout ByteWriter) {
-        writer.u8(self.use.rawValue)
-        writer.u8(self.cause.rawValue)
-        writer.bool(self.isOnDemand)
-        writer.bool(self.isIndex)
-        writer.string(self.resource)
+        writer.writeU8(self.use.rawValue)
+        writer.writeU8(self.cause.rawValue)
+        writer.writeBool(self.isOnDemand)
+        writer.writeBool(self.isIndex)
+        writer.writeString(self.resource)
     }
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
         self.init(
-            try reader.enumCase(),
-            try reader.enumCase(),
-            isOnDemand: try reader.bool(),
-            isIndex: try reader.bool(),
-            resource: try reader.string()
+            try reader.readEnum(),
+            try reader.readEnum(),
+            isOnDemand: try reader.readBool(),
+            isIndex: try reader.readBool(),
+            resource: try reader.readString()
         )
     }
 }
@@ -241,45 +241,45 @@ extension WriteCost {
     private static let vectorTag: UInt8 = 140
 
     func encode(into writer: inout ByteWriter) {
-        writer.varint(UInt64(self.units))
-        writer.optional(self.collection) { $0.varint($1) }
-        writer.varint(UInt64(self.indexes.count))
+        writer.writeVarint(UInt64(self.units))
+        writer.writeOptional(self.collectionBytes) { $0.writeVarint($1) }
+        writer.writeVarint(UInt64(self.indexes.count))
         for index in self.indexes {
-            writer.string(index.index)
+            writer.writeString(index.index)
             let isVector = index.vectorBytes > 0
-            if isVector { writer.u8(Self.vectorTag) } else { writer.bool(index.isLocal) }
-            writer.varint(UInt64(isVector ? index.vectorBytes : index.units))
+            if isVector { writer.writeU8(Self.vectorTag) } else { writer.writeBool(index.isLocal) }
+            writer.writeVarint(UInt64(isVector ? index.vectorBytes : index.units))
         }
     }
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
-        self.init(units: try reader.units())
-        self.collection = try reader.optionalVarint()
-        for _ in 0..<(try reader.count()) {
-            let (name, tag, amount) = (try reader.string(), try reader.u8(), try reader.units())
+        self.init(units: try reader.readCapacityUnits())
+        self.collectionBytes = try reader.readOptionalVarint()
+        for _ in 0..<(try reader.readCount()) {
+            let (name, tag, amount) = (try reader.readString(), try reader.readU8(), try reader.readCapacityUnits())
             switch tag {
             case 0, 1:
-                self.indexes.append(IndexUnits(index: name, isLocal: tag == 1, units: amount))
-            case Self.vectorTag: self.indexes.append(IndexUnits(index: name, vectorBytes: amount))
+                self.indexes.append(IndexWriteUnits(index: name, isLocal: tag == 1, units: amount))
+            case Self.vectorTag: self.indexes.append(IndexWriteUnits(index: name, vectorBytes: amount))
             default: throw DecodingError(offset: reader.offset)
             }
         }
     }
 }
 
-extension PartitionReport {
+extension PartitionProgressReport {
     func encode(into writer: inout ByteWriter) {
-        writer.u8(self.progress.rawValue)
-        writer.partition(self.partition)
-        writer.u8(self.destination.rank)
+        writer.writeU8(self.progress.rawValue)
+        writer.writePartitionID(self.partition)
+        writer.writeU8(self.destination.rank)
         self.joined.encode(into: &writer)
     }
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
         self.init(
-            try reader.enumCase(),
-            try reader.partition(),
-            to: RegionID(try reader.u8()),
+            try reader.readEnum(),
+            try reader.readPartitionID(),
+            to: RegionID(try reader.readU8()),
             since: try HybridTimestamp(from: &reader)
         )
     }
@@ -287,73 +287,73 @@ extension PartitionReport {
 
 extension ReplicationBatch {
     func encode(into writer: inout ByteWriter) {
-        writer.string(self.table)
+        writer.writeString(self.table)
         self.id.encode(into: &writer)
         self.joined.encode(into: &writer)
-        writer.u16(self.sourceNode.index)
+        writer.writeU16(self.sourceNode.index)
         self.keys.encode(into: &writer)
-        writer.varint(self.chunk)
-        writer.block(self.batch)
-        writer.bool(self.isRelayed)
+        writer.writeVarint(self.chunk)
+        writer.writeSizedBytes(self.batch)
+        writer.writeBool(self.isRelayed)
     }
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
         self.init(
-            table: try reader.string(),
+            table: try reader.readString(),
             id: try GlobalTableID(decoding: &reader),
             joined: try HybridTimestamp(from: &reader),
-            sourceNode: NodeID(try reader.u16()),
+            sourceNode: NodeID(try reader.readU16()),
             keys: try KeyRange(from: &reader),
-            chunk: try reader.varint(),
-            batch: try reader.block(),
-            isRelayed: try reader.bool()
+            chunk: try reader.readVarint(),
+            batch: try reader.readSizedBytes(),
+            isRelayed: try reader.readBool()
         )
     }
 }
 
 extension ReplicationResponse {
     func encode(into writer: inout ByteWriter) {
-        writer.partition(self.epoch)
-        writer.u8(self.destination.rank)
+        writer.writePartitionID(self.epoch)
+        writer.writeU8(self.destination.rank)
         self.joined.encode(into: &writer)
         self.keys.encode(into: &writer)
-        writer.u16(self.leader.index)
+        writer.writeU16(self.leader.index)
         switch self.outcome {
         case .applied(let ordinal):
-            writer.u8(1)
-            writer.varint(ordinal)
+            writer.writeU8(1)
+            writer.writeVarint(ordinal)
         case .appliedChunk(let chunk):
-            writer.u8(2)
-            writer.varint(chunk)
+            writer.writeU8(2)
+            writer.writeVarint(chunk)
         case .gap(let have, let sentAt):
-            writer.u8(3)
-            writer.varint(have)
-            writer.u64(sentAt.nanoseconds)
-        case .notAccepted: writer.u8(4)
+            writer.writeU8(3)
+            writer.writeVarint(have)
+            writer.writeU64(sentAt.nanoseconds)
+        case .notAccepted: writer.writeU8(4)
         case .changeCount(let query, let partition, let changes):
-            writer.u8(5)
-            writer.varint(query)
-            writer.partition(partition)
-            writer.varint(changes)
+            writer.writeU8(5)
+            writer.writeVarint(query)
+            writer.writePartitionID(partition)
+            writer.writeVarint(changes)
         }
     }
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
-        self.epoch = try reader.partition()
-        self.destination = RegionID(try reader.u8())
+        self.epoch = try reader.readPartitionID()
+        self.destination = RegionID(try reader.readU8())
         self.joined = try HybridTimestamp(from: &reader)
         self.keys = try KeyRange(from: &reader)
-        self.leader = NodeID(try reader.u16())
-        switch try reader.u8() {
-        case 1: self.outcome = .applied(upTo: try reader.varint())
-        case 2: self.outcome = .appliedChunk(try reader.varint())
-        case 3: self.outcome = .gap(have: try reader.varint(), sentAt: try reader.instant())
+        self.leader = NodeID(try reader.readU16())
+        switch try reader.readU8() {
+        case 1: self.outcome = .applied(upTo: try reader.readVarint())
+        case 2: self.outcome = .appliedChunk(try reader.readVarint())
+        case 3: self.outcome = .gap(have: try reader.readVarint(), sentAt: try reader.readInstant())
         case 4: self.outcome = .notAccepted
         case 5:
             self.outcome = .changeCount(
-                query: try reader.varint(),
-                by: try reader.partition(),
-                changes: try reader.varint()
+                query: try reader.readVarint(),
+                by: try reader.readPartitionID(),
+                changes: try reader.readVarint()
             )
         default: throw DecodingError(offset: reader.offset)
         }

@@ -32,13 +32,13 @@ extension Operation {
         var writer = ByteWriter(reserving: 1_024)
         switch self {
         case .write(let write):
-            writer.u8(Self.writeTag)
+            writer.writeU8(Self.writeTag)
             write.encode(into: &writer)
         case .getItem(let request):
-            writer.u8(Self.getTag)
+            writer.writeU8(Self.getTag)
             request.encode(into: &writer)
         case .query(let request):
-            writer.u8(Self.queryTag)
+            writer.writeU8(Self.queryTag)
             request.encode(into: &writer)
         default: return nil
         }
@@ -49,7 +49,7 @@ extension Operation {
     public init?(decoding bytes: [UInt8]) throws(DecodingError) {
         guard let kind = bytes.first, kind <= Self.queryTag else { return nil }
         var reader = ByteReader(bytes)
-        _ = try reader.u8()
+        _ = try reader.readU8()
         switch kind {
         case Self.writeTag: self = .write(try ItemWrite(decoding: &reader))
         case Self.getTag: self = .getItem(try GetItemRequest(decoding: &reader))
@@ -62,24 +62,24 @@ extension Operation {
 
 extension GetItemRequest {
     fileprivate func encode(into writer: inout ByteWriter) {
-        writer.string(self.table)
-        writer.block(self.key.bytes)
-        writer.bool(self.consistentRead)
-        writer.optional(self.projection) { $0.block($1) }
+        writer.writeString(self.table)
+        writer.writeSizedBytes(self.key.bytes)
+        writer.writeBool(self.consistentRead)
+        writer.writeOptional(self.projection) { $0.writeSizedBytes($1) }
         self.bindings.encode(into: &writer)
-        writer.u8(self.returnConsumedCapacity.rawValue)
-        writer.bool(self.isStatement)
-        writer.bool(self.reportsVersions)
+        writer.writeU8(self.returnConsumedCapacity.rawValue)
+        writer.writeBool(self.isStatement)
+        writer.writeBool(self.reportsVersions)
     }
 
     fileprivate init(decoding reader: inout ByteReader) throws(DecodingError) {
-        self.init(table: try reader.string(), key: try reader.item())
-        self.consistentRead = try reader.bool()
-        self.projection = try reader.optionalBlock()
+        self.init(table: try reader.readString(), key: try reader.readItem())
+        self.consistentRead = try reader.readBool()
+        self.projection = try reader.readOptionalBytes()
         self.bindings = try ExpressionBindings(decoding: &reader)
-        self.returnConsumedCapacity = try reader.enumCase()
-        self.isStatement = try reader.bool()
-        self.reportsVersions = try reader.bool()
+        self.returnConsumedCapacity = try reader.readEnum()
+        self.isStatement = try reader.readBool()
+        self.reportsVersions = try reader.readBool()
     }
 }
 
@@ -89,34 +89,34 @@ extension QueryRequest {
     }
 
     fileprivate func encode(into writer: inout ByteWriter) {
-        writer.string(self.table)
-        writer.optional(self.index) { $0.string($1) }
-        writer.block(self.keyCondition ?? [])
-        writer.optional(self.filter) { $0.block($1) }
-        writer.optional(self.projection) { $0.block($1) }
+        writer.writeString(self.table)
+        writer.writeOptional(self.index) { $0.writeString($1) }
+        writer.writeSizedBytes(self.keyCondition ?? [])
+        writer.writeOptional(self.filter) { $0.writeSizedBytes($1) }
+        writer.writeOptional(self.projection) { $0.writeSizedBytes($1) }
         self.bindings.encode(into: &writer)
-        writer.optional(self.select) { $0.u8($1.rawValue) }
-        writer.optional(self.limit) { $0.varint(UInt64($1)) }
-        writer.bool(self.scansForward)
-        writer.optional(self.exclusiveStartKey) { $0.block($1.bytes) }
-        writer.bool(self.consistentRead)
-        writer.u8(self.returnConsumedCapacity.rawValue)
+        writer.writeOptional(self.select) { $0.writeU8($1.rawValue) }
+        writer.writeOptional(self.limit) { $0.writeVarint(UInt64($1)) }
+        writer.writeBool(self.scansForward)
+        writer.writeOptional(self.exclusiveStartKey) { $0.writeSizedBytes($1.bytes) }
+        writer.writeBool(self.consistentRead)
+        writer.writeU8(self.returnConsumedCapacity.rawValue)
     }
 
     fileprivate init(decoding reader: inout ByteReader) throws(DecodingError) {
-        let table = try reader.string()
-        let index = try reader.bool() ? try reader.string() : nil
-        self.init(table: table, keyCondition: try reader.block())
+        let table = try reader.readString()
+        let index = try reader.readBool() ? try reader.readString() : nil
+        self.init(table: table, keyCondition: try reader.readSizedBytes())
         self.index = index
-        self.filter = try reader.optionalBlock()
-        self.projection = try reader.optionalBlock()
+        self.filter = try reader.readOptionalBytes()
+        self.projection = try reader.readOptionalBytes()
         self.bindings = try ExpressionBindings(decoding: &reader)
-        self.select = try reader.bool() ? try reader.enumCase() : nil
-        self.limit = try reader.bool() ? Int(clamping: try reader.varint()) : nil
-        self.scansForward = try reader.bool()
-        self.exclusiveStartKey = try reader.optionalItem()
-        self.consistentRead = try reader.bool()
-        self.returnConsumedCapacity = try reader.enumCase()
+        self.select = try reader.readBool() ? try reader.readEnum() : nil
+        self.limit = try reader.readBool() ? Int(clamping: try reader.readVarint()) : nil
+        self.scansForward = try reader.readBool()
+        self.exclusiveStartKey = try reader.readOptionalItem()
+        self.consistentRead = try reader.readBool()
+        self.returnConsumedCapacity = try reader.readEnum()
     }
 }
 
@@ -124,38 +124,38 @@ extension ForwardedResponse {
     func encode(into writer: inout ByteWriter) {
         switch self {
         case .http(let status, let fields, let body):
-            writer.u8(1)
-            writer.u16(status)
-            writer.block(fields)
-            writer.block(body)
+            writer.writeU8(1)
+            writer.writeU16(status)
+            writer.writeSizedBytes(fields)
+            writer.writeSizedBytes(body)
         case .notLeader(let hint):
-            writer.u8(2)
-            writer.optional(hint) { $0.u16($1.index) }
+            writer.writeU8(2)
+            writer.writeOptional(hint) { $0.writeU16($1.index) }
         case .success(let response):
-            writer.u8(3)
+            writer.writeU8(3)
             response.encode(into: &writer)
         case .failure(let error):
             if let throttle = error.throttling {
-                writer.u8(5)
+                writer.writeU8(5)
                 return throttle.encode(into: &writer)
             }
-            writer.u8(4)
+            writer.writeU8(4)
             error.encode(into: &writer)
         }
     }
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
-        switch try reader.u8() {
+        switch try reader.readU8() {
         case 1:
             self = .http(
-                status: try reader.u16(),
-                fields: try reader.block(),
-                body: try reader.block()
+                status: try reader.readU16(),
+                fields: try reader.readSizedBytes(),
+                body: try reader.readSizedBytes()
             )
-        case 2: self = .notLeader(hint: try reader.optionalNode())
+        case 2: self = .notLeader(hint: try reader.readOptionalNodeID())
         case 3: self = .success(try OperationResponse(decoding: &reader))
         case 4: self = .failure(try ServiceError(decoding: &reader))
-        case 5: self = .failure(ServiceError(try Throttle(decoding: &reader)))
+        case 5: self = .failure(ServiceError(try ThrottlingReason(decoding: &reader)))
         default: throw DecodingError(offset: reader.offset)
         }
     }
@@ -168,32 +168,32 @@ extension ItemWrite {
 
     /// Encodes the write; the fingerprint of an idempotency token also hashes these bytes.
     func encode(into writer: inout ByteWriter) {
-        writer.string(self.table)
+        writer.writeString(self.table)
         switch self.action {
         case .put(let item):
-            writer.u8(1)
-            writer.block(item.bytes)
+            writer.writeU8(1)
+            writer.writeSizedBytes(item.bytes)
         case .update(let key, let update):
-            writer.u8(2)
-            writer.block(key.bytes)
-            writer.optional(update) { $0.block($1) }
+            writer.writeU8(2)
+            writer.writeSizedBytes(key.bytes)
+            writer.writeOptional(update) { $0.writeSizedBytes($1) }
         case .delete(let key):
-            writer.u8(3)
-            writer.block(key.bytes)
+            writer.writeU8(3)
+            writer.writeSizedBytes(key.bytes)
         case .check(let key):
-            writer.u8(4)
-            writer.block(key.bytes)
+            writer.writeU8(4)
+            writer.writeSizedBytes(key.bytes)
         }
         self.options.encode(into: &writer)
     }
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
-        let table = try reader.string()
-        let kind = try reader.u8()
-        let item = try reader.item()
+        let table = try reader.readString()
+        let kind = try reader.readU8()
+        let item = try reader.readItem()
         switch kind {
         case 1: self.init(table: table, action: .put(item))
-        case 2: self.init(table: table, action: .update(key: item, try reader.optionalBlock()))
+        case 2: self.init(table: table, action: .update(key: item, try reader.readOptionalBytes()))
         case 3: self.init(table: table, action: .delete(key: item))
         case 4: self.init(table: table, action: .check(key: item))
         default: throw DecodingError(offset: reader.offset)
@@ -209,65 +209,65 @@ extension ItemWriteOptions {
     private static let namesTable: UInt8 = 8
 
     fileprivate func encode(into writer: inout ByteWriter) {
-        writer.optional(self.condition) { $0.block($1) }
+        writer.writeOptional(self.condition) { $0.writeSizedBytes($1) }
         self.bindings.encode(into: &writer)
-        writer.u8(self.returnValues.rawValue)
-        writer.u8(self.returnConsumedCapacity.rawValue)
+        writer.writeU8(self.returnValues.rawValue)
+        writer.writeU8(self.returnConsumedCapacity.rawValue)
         var options: UInt8 = 0
         if self.returnsItemOnConditionFailure { options |= Self.returnsItem }
         if self.returnsCollectionSize { options |= Self.returnsSize }
         if self.reportsVersions { options |= Self.returnsVersions }
         if self.table != nil { options |= Self.namesTable }
-        writer.u8(options)
-        if let table { writer.u64(table.number) }
+        writer.writeU8(options)
+        if let table { writer.writeU64(table.number) }
     }
 
     fileprivate init(decoding reader: inout ByteReader) throws(DecodingError) {
         self.init()
-        self.condition = try reader.optionalBlock()
+        self.condition = try reader.readOptionalBytes()
         self.bindings = try ExpressionBindings(decoding: &reader)
-        self.returnValues = try reader.enumCase()
-        self.returnConsumedCapacity = try reader.enumCase()
-        let options = try reader.u8()
+        self.returnValues = try reader.readEnum()
+        self.returnConsumedCapacity = try reader.readEnum()
+        let options = try reader.readU8()
         self.returnsItemOnConditionFailure = options & Self.returnsItem != 0
         self.returnsCollectionSize = options & Self.returnsSize != 0
         self.reportsVersions = options & Self.returnsVersions != 0
-        if options & Self.namesTable != 0 { self.table = TableID(try reader.u64()) }
+        if options & Self.namesTable != 0 { self.table = TableID(try reader.readU64()) }
     }
 }
 
 extension ExpressionBindings {
     func encode(into writer: inout ByteWriter) {
-        writer.bool(self.isFromStatement)
+        writer.writeBool(self.isFromStatement)
         // Sort, so that the encoding does not depend on the order in the request.
-        let names = self.names?.sorted { ByteOrder.isLess($0.placeholder, $1.placeholder) }
-        writer.optional(names) { writer, names in
-            writer.varint(UInt64(names.count))
+        let names = self.names?.sorted { ByteComparison.isLess($0.placeholder, $1.placeholder) }
+        writer.writeOptional(names) { writer, names in
+            writer.writeVarint(UInt64(names.count))
             for binding in names {
-                writer.block(binding.placeholder)
-                writer.block(binding.name)
+                writer.writeSizedBytes(binding.placeholder)
+                writer.writeSizedBytes(binding.name)
             }
         }
-        writer.optional(self.values) { writer, values in
+        writer.writeOptional(self.values) { writer, values in
             var map = AttributeMap()
             for binding in values { map[binding.placeholder] = binding.value }
-            writer.block(Item(map).bytes)
+            writer.writeSizedBytes(Item(map).bytes)
         }
     }
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
         self.init()
-        self.isFromStatement = try reader.bool()
-        if try reader.bool() {
+        self.isFromStatement = try reader.readBool()
+        if try reader.readBool() {
             var names: [NameBinding] = []
-            for _ in 0..<(try reader.count()) {
-                let placeholder = try reader.block()
-                names.append(NameBinding(placeholder: placeholder, name: try reader.block()))
+            for _ in 0..<(try reader.readCount()) {
+                let placeholder = try reader.readSizedBytes()
+                names.append(NameBinding(placeholder: placeholder, name: try reader.readSizedBytes()))
             }
             self.names = names
         }
-        if try reader.bool() {
-            let values = try reader.item().unpacked()
+        if try reader.readBool() {
+            let values = try reader.readItem().unpacked()
             self.values = values.entries.map {
                 ValueBinding(placeholder: $0.name, value: $0.value)
             }

@@ -27,50 +27,50 @@ extension OperationResponse {
     func encode(into writer: inout ByteWriter) {
         switch self {
         case .getItem(let found):
-            writer.u8(1)
-            writer.optional(found.item) { $0.block($1.bytes) }
+            writer.writeU8(1)
+            writer.writeOptional(found.item) { $0.writeSizedBytes($1.bytes) }
             found.consumed.encode(into: &writer)
         case .itemChanged(let changed):
-            writer.u8(2)
-            writer.optional(changed.attributes) { $0.block($1.bytes) }
+            writer.writeU8(2)
+            writer.writeOptional(changed.attributes) { $0.writeSizedBytes($1.bytes) }
             changed.consumed.encode(into: &writer)
         case .page(let page):
-            writer.u8(3)
-            writer.varint(UInt64(page.items?.count ?? 0))
-            for item in page.items ?? [] { writer.block(item.bytes) }
-            writer.varint(UInt64(page.scannedCount))
-            writer.varint(UInt64(page.scannedBytes))
-            writer.optional(page.lastEvaluatedKey) { $0.block($1.bytes) }
+            writer.writeU8(3)
+            writer.writeVarint(UInt64(page.items?.count ?? 0))
+            for item in page.items ?? [] { writer.writeSizedBytes(item.bytes) }
+            writer.writeVarint(UInt64(page.scannedCount))
+            writer.writeVarint(UInt64(page.scannedBytes))
+            writer.writeOptional(page.lastEvaluatedKey) { $0.writeSizedBytes($1.bytes) }
             page.consumed.encode(into: &writer)
         default: preconditionFailure("no node is asked for this")
         }
     }
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
-        switch try reader.u8() {
+        switch try reader.readU8() {
         case 1:
             self = .getItem(
                 GetItemResponse(
-                    item: try reader.optionalItem(),
+                    item: try reader.readOptionalItem(),
                     consumed: try ConsumedCapacity?(decoding: &reader)
                 )
             )
         case 2:
             self = .itemChanged(
                 ItemChangedResponse(
-                    attributes: try reader.optionalItem(),
+                    attributes: try reader.readOptionalItem(),
                     consumed: try ConsumedCapacity?(decoding: &reader)
                 )
             )
         case 3:
             var items: [Item] = []
-            for _ in 0..<(try reader.count()) { items.append(try reader.item()) }
-            let (scannedCount, scannedBytes) = (try reader.boundedInt(), try reader.boundedInt())
+            for _ in 0..<(try reader.readCount()) { items.append(try reader.readItem()) }
+            let (scannedCount, scannedBytes) = (try reader.readBoundedInt(), try reader.readBoundedInt())
             var page = PageResponse(
                 items: items,
                 count: items.count,
                 scannedCount: scannedCount,
-                lastEvaluatedKey: try reader.optionalItem(),
+                lastEvaluatedKey: try reader.readOptionalItem(),
                 consumed: try ConsumedCapacity?(decoding: &reader)
             )
             page.scannedBytes = scannedBytes
@@ -83,13 +83,13 @@ extension OperationResponse {
 extension ServiceError {
     /// Encodes the error without the fields that only transactions and histories use.
     func encode(into writer: inout ByteWriter) {
-        writer.u8(self.kind.rawValue)
-        writer.string(self.message)
-        writer.optional(self.item) { $0.block($1.bytes) }
+        writer.writeU8(self.kind.rawValue)
+        writer.writeString(self.message)
+        writer.writeOptional(self.item) { $0.writeSizedBytes($1.bytes) }
     }
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
-        self.init(try reader.enumCase(), try reader.string(), item: try reader.optionalItem())
+        self.init(try reader.readEnum(), try reader.readString(), item: try reader.readOptionalItem())
     }
 }
 
@@ -98,35 +98,35 @@ extension ConsumedCapacity? {
     private static let vectorsTag: UInt8 = 140
 
     fileprivate func encode(into writer: inout ByteWriter) {
-        writer.optional(self) { writer, consumed in
-            writer.string(consumed.table)
-            writer.varint(UInt64(consumed.halfUnits))
+        writer.writeOptional(self) { writer, consumed in
+            writer.writeString(consumed.table)
+            writer.writeVarint(UInt64(consumed.halfUnits))
             if consumed.vectors.isEmpty {
-                writer.bool(consumed.reportsTableShare)
+                writer.writeBool(consumed.reportsTableShare)
             } else {
-                writer.u8(Self.vectorsTag)
-                writer.list(consumed.vectors) { writer, share in
-                    writer.string(share.index)
-                    writer.varint(UInt64(share.bytes))
+                writer.writeU8(Self.vectorsTag)
+                writer.writeList(consumed.vectors) { writer, share in
+                    writer.writeString(share.index)
+                    writer.writeVarint(UInt64(share.bytes))
                 }
             }
-            writer.optional(consumed.tableHalfUnits) { $0.varint(UInt64($1)) }
+            writer.writeOptional(consumed.tableHalfUnits) { $0.writeVarint(UInt64($1)) }
             for shares in [consumed.locals, consumed.globals] {
-                writer.varint(UInt64(shares.count))
+                writer.writeVarint(UInt64(shares.count))
                 for share in shares {
-                    writer.string(share.index)
-                    writer.varint(UInt64(share.halfUnits))
+                    writer.writeString(share.index)
+                    writer.writeVarint(UInt64(share.halfUnits))
                 }
             }
         }
     }
 
     fileprivate init(decoding reader: inout ByteReader) throws(DecodingError) {
-        guard try reader.bool() else {
+        guard try reader.readBool() else {
             self = nil
             return
         }
-        let (table, halfUnits, tag) = (try reader.string(), try reader.boundedInt(), try reader.u8())
+        let (table, halfUnits, tag) = (try reader.readString(), try reader.readBoundedInt(), try reader.readU8())
         guard tag <= 1 || tag == Self.vectorsTag else { throw DecodingError(offset: reader.offset) }
         var consumed = ConsumedCapacity(
             table: table,
@@ -134,22 +134,22 @@ extension ConsumedCapacity? {
             reportsTableShare: tag > 0
         )
         if tag == Self.vectorsTag {
-            consumed.vectors = try reader.list { reader throws(DecodingError) in
-                VectorWriteCapacity(index: try reader.string(), bytes: try reader.boundedInt())
+            consumed.vectors = try reader.readList { reader throws(DecodingError) in
+                VectorWriteCapacity(index: try reader.readString(), bytes: try reader.readBoundedInt())
             }
         }
-        if try reader.bool() { consumed.tableHalfUnits = try reader.boundedInt() }
-        consumed.locals = try Self.shares(&reader)
-        consumed.globals = try Self.shares(&reader)
+        if try reader.readBool() { consumed.tableHalfUnits = try reader.readBoundedInt() }
+        consumed.locals = try Self.decodeIndexCapacities(&reader)
+        consumed.globals = try Self.decodeIndexCapacities(&reader)
         self = consumed
     }
 
-    private static func shares(
+    private static func decodeIndexCapacities(
         _ reader: inout ByteReader
     ) throws(DecodingError) -> [IndexCapacity] {
         var shares: [IndexCapacity] = []
-        for _ in 0..<(try reader.count()) {
-            shares.append(IndexCapacity(index: try reader.string(), halfUnits: try reader.boundedInt()))
+        for _ in 0..<(try reader.readCount()) {
+            shares.append(IndexCapacity(index: try reader.readString(), halfUnits: try reader.readBoundedInt()))
         }
         return shares
     }

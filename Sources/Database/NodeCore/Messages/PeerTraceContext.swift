@@ -23,34 +23,34 @@ public struct PeerTraceContext: Equatable, Sendable {
     }
 
     func encode(into writer: inout ByteWriter) {
-        writer.u64(UInt64(self.trace >> 64))
-        writer.u64(UInt64(truncatingIfNeeded: self.trace))
-        writer.u64(self.parent)
+        writer.writeU64(UInt64(self.trace >> 64))
+        writer.writeU64(UInt64(truncatingIfNeeded: self.trace))
+        writer.writeU64(self.parent)
         switch self.subject {
         case .call(let call):
-            writer.u8(0)
-            writer.varint(call)
+            writer.writeU8(0)
+            writer.writeVarint(call)
         case .change(let source, let partition, let ordinal, let key):
-            writer.u8(1)
-            writer.u16(source.index)
-            writer.partition(partition)
-            writer.varint(ordinal)
-            writer.block(key)
+            writer.writeU8(1)
+            writer.writeU16(source.index)
+            writer.writePartitionID(partition)
+            writer.writeVarint(ordinal)
+            writer.writeSizedBytes(key)
         }
     }
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
-        let high = try reader.u64()
-        self.trace = UInt128(high) << 64 | UInt128(try reader.u64())
-        self.parent = try reader.u64()
-        switch try reader.u8() {
-        case 0: self.subject = .call(try reader.varint())
+        let high = try reader.readU64()
+        self.trace = UInt128(high) << 64 | UInt128(try reader.readU64())
+        self.parent = try reader.readU64()
+        switch try reader.readU8() {
+        case 0: self.subject = .call(try reader.readVarint())
         case 1:
             self.subject = .change(
-                source: NodeID(try reader.u16()),
-                try reader.partition(),
-                ordinal: try reader.varint(),
-                key: try reader.block()
+                source: NodeID(try reader.readU16()),
+                try reader.readPartitionID(),
+                ordinal: try reader.readVarint(),
+                key: try reader.readSizedBytes()
             )
         default: throw DecodingError(offset: reader.offset - 1)
         }

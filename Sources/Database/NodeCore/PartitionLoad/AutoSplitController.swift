@@ -24,39 +24,39 @@ struct AutoSplitController {
         self.sizeScanner.requestScan(group.id, bytes: group.partition.sizeBytes)
     }
 
-    mutating func advanceSizeScan(_ groups: GroupTable, _ turn: inout Turn) {
+    mutating func advanceSizeScan(_ groups: RaftReplicaRegistry, _ turn: inout EventLoopContext) {
         guard let id = self.sizeScanner.current else { return }
         guard let group = groups[partition: id], group.isReadyLeader else {
-            return self.sizeScanner.keep { $0 != id }
+            return self.sizeScanner.retainPartitions { $0 != id }
         }
         do throws(StoreError) {
-            try self.sizeScanner.advance(group.partition, turn.store)
+            try self.sizeScanner.scanNextSlice(of: group.partition, in: turn.store)
         } catch {
             turn.failure = error
         }
     }
 
     /// Returns the load report for a finished period, or nil if it and the last one are both empty.
-    mutating func report(
-        _ period: LoadMeters.Period,
+    mutating func makeLoadReport(
+        _ period: ReplicaLoadMeters.FinishedPeriod,
         _ catalog: Catalog,
-        _ groups: GroupTable,
-        _ limits: SplitLimits,
-        _ turn: Turn
+        _ groups: RaftReplicaRegistry,
+        _ limits: PartitionSplitLimits,
+        _ turn: EventLoopContext
     ) -> PartitionLoadReport? {
-        self.sizeScanner.keep { catalog.map.serves($0) && groups[partition: $0]?.isReadyLeader == true }
+        self.sizeScanner.retainPartitions { catalog.map.isServing($0) && groups[partition: $0]?.isReadyLeader == true }
         var entries: [PartitionLoadReport.Entry] = []
-        for case let group? in groups.partitions where catalog.map.serves(group.id) {
-            var entry = PartitionLoadReport.Entry(group.id, period.load(of: group.id))
+        for case let group? in groups.partitions where catalog.map.isServing(group.id) {
+            var entry = PartitionLoadReport.Entry(group.id, period.loadRate(of: group.id))
             if group.isActiveLeader(turn.peers, now: turn.now) { entry.bytes = group.partition.sizeBytes }
             if let bytes = entry.bytes, bytes > limits.bytes {
                 self.sizeScanner.requestScan(group.id, bytes: bytes)
-                if case .at(let middle) = self.sizeScanner.middle(of: group.id, bytes: bytes) {
-                    entry.middle = middle
+                if case .at(let middle) = self.sizeScanner.midpoint(of: group.id, bytes: bytes) {
+                    entry.midpoint = middle
                 }
             }
             let isChild = catalog.map.partition(group.id)?.generation ?? 0 > 0
-            if isChild || entry.middle != nil || entry.load != LoadRate() { entries.append(entry) }
+            if isChild || entry.midpoint != nil || entry.load != LoadRate() { entries.append(entry) }
         }
         let warm = entries.indices
             .filter { limits.isReached(by: entries[$0].load, divisor: Self.warmDivisor) }

@@ -22,13 +22,13 @@ public struct KeySample: Sendable {
         while self.gap <= 0 {
             self.keys.append(key)
             if self.keys.count == Self.keysMax { self.downsample() }
-            self.gap += Int64(1 + self.random.below(2 * self.stride - 1))
+            self.gap += Int64(1 + self.random.next(below: 2 * self.stride - 1))
         }
     }
 
     private mutating func downsample() {
         for pair in 0..<Self.keysMax / 2 {
-            self.keys[pair] = self.keys[2 * pair + Int(self.random.below(2))]
+            self.keys[pair] = self.keys[2 * pair + Int(self.random.next(below: 2))]
         }
         self.keys.removeLast(Self.keysMax / 2)
         self.stride *= 2

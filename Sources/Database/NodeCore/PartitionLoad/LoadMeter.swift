@@ -17,7 +17,7 @@ public struct LoadRate: Equatable, Sendable {
     }
 
     /// Converts half units consumed during `span` to a rate.
-    public static func rate(halfUnits: UInt64, in span: Nanoseconds) -> UInt64 {
+    public static func milliunitsPerSecond(halfUnits: UInt64, in span: Nanoseconds) -> UInt64 {
         halfUnits * 500_000_000 / max(span / 1_000, 1)
     }
 }
@@ -27,7 +27,7 @@ public struct LoadMeter: Sendable {
     public let partition: PartitionID
     private var readHalfUnits: UInt64 = 0
     private var writeHalfUnits: UInt64 = 0
-    public private(set) var sketch = KeySketch()
+    public private(set) var sketch = HotKeySketch()
     public private(set) var sample: KeySample
 
     public init(_ partition: PartitionID, seed: UInt64) {
@@ -36,7 +36,7 @@ public struct LoadMeter: Sendable {
     }
 
     /// Counts a request; a scan has no key, as it goes through all of them.
-    public mutating func count(_ use: CapacityUse, halfUnits: Int, at key: ItemKey?) {
+    public mutating func recordRequest(_ use: CapacityKind, halfUnits: Int, at key: ItemKey?) {
         let weight = UInt64(halfUnits)
         switch use {
         case .read: self.readHalfUnits += weight
@@ -47,10 +47,10 @@ public struct LoadMeter: Sendable {
         self.sample.add(key, weight: weight)
     }
 
-    public func load(in span: Nanoseconds) -> LoadRate {
+    public func loadRate(over span: Nanoseconds) -> LoadRate {
         LoadRate(
-            reads: LoadRate.rate(halfUnits: self.readHalfUnits, in: span),
-            writes: LoadRate.rate(halfUnits: self.writeHalfUnits, in: span)
+            reads: LoadRate.milliunitsPerSecond(halfUnits: self.readHalfUnits, in: span),
+            writes: LoadRate.milliunitsPerSecond(halfUnits: self.writeHalfUnits, in: span)
         )
     }
 }
@@ -58,14 +58,14 @@ public struct LoadMeter: Sendable {
 /// The load meters of a node's replicas.
 ///
 /// A replica has a meter only during periods in which it receives requests.
-public struct LoadMeters: Sendable {
+public struct ReplicaLoadMeters: Sendable {
     /// A period that is over.
-    public struct Period: Sendable {
+    public struct FinishedPeriod: Sendable {
         public var span: Nanoseconds
         public var meters: [PartitionID: LoadMeter] = [:]
 
-        public func load(of partition: PartitionID) -> LoadRate {
-            self.meters[partition]?.load(in: self.span) ?? LoadRate()
+        public func loadRate(of partition: PartitionID) -> LoadRate {
+            self.meters[partition]?.loadRate(over: self.span) ?? LoadRate()
         }
     }
 
@@ -75,12 +75,12 @@ public struct LoadMeters: Sendable {
     private var partitions: [PartitionID?] = []
     private var since: Instant
     /// The last finished period, or nil during the first one.
-    public private(set) var last: Period?
+    public private(set) var lastPeriod: FinishedPeriod?
 
     public init(now: Instant) { self.since = now }
 
-    public mutating func count(
-        _ use: CapacityUse,
+    public mutating func recordRequest(
+        _ use: CapacityKind,
         halfUnits: Int,
         at key: ItemKey?,
         of partition: PartitionID,
@@ -89,7 +89,7 @@ public struct LoadMeters: Sendable {
         if slot >= self.partitions.count || self.partitions[slot] != partition {
             self.startMeter(of: partition, slot: slot)
         }
-        self.running[slot]?.count(use, halfUnits: halfUnits, at: key)
+        self.running[slot]?.recordRequest(use, halfUnits: halfUnits, at: key)
     }
 
     @inline(never)
@@ -105,12 +105,12 @@ public struct LoadMeters: Sendable {
     /// Starts the next period if the current one has lasted `length`, and returns whether it did.
     public mutating func endPeriod(after length: Nanoseconds, now: Instant) -> Bool {
         guard now.since(self.since) >= length else { return false }
-        var period = Period(span: now.since(self.since))
+        var period = FinishedPeriod(span: now.since(self.since))
         for case let meter? in self.running { period.meters[meter.partition] = meter }
         self.running.removeAll(keepingCapacity: true)
         self.partitions.removeAll(keepingCapacity: true)
         self.since = now
-        self.last = period
+        self.lastPeriod = period
         return true
     }
 }

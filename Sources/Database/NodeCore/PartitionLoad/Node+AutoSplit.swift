@@ -8,19 +8,19 @@ extension Node {
     mutating func tickAutoSplit() {
         let now = self.context.turn.now
         self.autoSplit.advanceSizeScan(self.context.groups, &self.context.turn)
-        guard let limits = self.context.settings.splits,
+        guard let limits = self.context.settings.splitLimits,
             self.context.admission.loadMeters.endPeriod(after: limits.period, now: now),
-            let period = self.context.admission.loadMeters.last
+            let period = self.context.admission.loadMeters.lastPeriod
         else { return }
-        if let report = self.autoSplit.report(period, self.context.catalog, self.context.groups, limits, self.context.turn) {
+        if let report = self.autoSplit.makeLoadReport(period, self.context.catalog, self.context.groups, limits, self.context.turn) {
             self.sendToCatalogLeader(.partitionLoad(report))
         }
         guard self.context.catalogLeader == self.context.settings.id else {
             self.autoSplit.policy = SplitPolicy()
             return
         }
-        for decision in self.autoSplit.policy.decide(self.context.catalog, limits, now: now) {
-            self.tables.proposeRepartition(decision.reshaping, cause: decision.cause, &self.context)
+        for decision in self.autoSplit.policy.planRepartitions(self.context.catalog, limits, now: now) {
+            self.tables.proposeRepartition(decision.plan, cause: decision.cause, &self.context)
         }
     }
 }

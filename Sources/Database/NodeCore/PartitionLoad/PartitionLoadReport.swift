@@ -12,7 +12,7 @@ public struct PartitionLoadReport: Equatable, Sendable {
         /// The total size of the items; reported only by the leader.
         public var bytes: UInt64?
         /// The key that halves the bytes, once the leader of a large partition has found it.
-        public var middle: KeyBoundary?
+        public var midpoint: KeyBoundary?
         /// A sample of the requested keys, if the load was high.
         public var keys: [ItemKey] = []
 
@@ -31,31 +31,31 @@ public struct PartitionLoadReport: Equatable, Sendable {
     public init(_ entries: [Entry]) { self.entries = entries }
 
     func encode(into writer: inout ByteWriter) {
-        writer.varint(UInt64(self.entries.count))
+        writer.writeVarint(UInt64(self.entries.count))
         for entry in self.entries {
-            writer.partition(entry.partition)
-            writer.varint(entry.load.reads)
-            writer.varint(entry.load.writes)
-            writer.optional(entry.bytes) { $0.varint($1) }
-            writer.optional(entry.middle) { $0.block($1.bytes) }
-            writer.varint(UInt64(entry.keys.count))
-            for key in entry.keys { writer.block(key.bytes) }
+            writer.writePartitionID(entry.partition)
+            writer.writeVarint(entry.load.reads)
+            writer.writeVarint(entry.load.writes)
+            writer.writeOptional(entry.bytes) { $0.writeVarint($1) }
+            writer.writeOptional(entry.midpoint) { $0.writeSizedBytes($1.bytes) }
+            writer.writeVarint(UInt64(entry.keys.count))
+            for key in entry.keys { writer.writeSizedBytes(key.bytes) }
         }
     }
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
         self.entries = []
-        for _ in 0..<(try reader.count()) {
-            let partition = try reader.partition()
-            let load = LoadRate(reads: UInt64(try reader.boundedInt()), writes: UInt64(try reader.boundedInt()))
+        for _ in 0..<(try reader.readCount()) {
+            let partition = try reader.readPartitionID()
+            let load = LoadRate(reads: UInt64(try reader.readBoundedInt()), writes: UInt64(try reader.readBoundedInt()))
             var entry = Entry(partition, load)
-            if try reader.bool() { entry.bytes = UInt64(try reader.boundedInt()) }
-            if try reader.bool() {
-                entry.middle = KeyBoundary(key: try Self.key(&reader, bytesMin: 8))
+            if try reader.readBool() { entry.bytes = UInt64(try reader.readBoundedInt()) }
+            if try reader.readBool() {
+                entry.midpoint = KeyBoundary(key: try Self.decodeKey(&reader, bytesMin: 8))
             }
-            for _ in 0..<(try reader.count()) {
+            for _ in 0..<(try reader.readCount()) {
                 entry.keys.append(
-                    ItemKey(trusted: try Self.key(&reader, bytesMin: ItemKey.bytesMin))
+                    ItemKey(trusted: try Self.decodeKey(&reader, bytesMin: ItemKey.bytesMin))
                 )
             }
             self.entries.append(entry)
@@ -66,11 +66,11 @@ public struct PartitionLoadReport: Equatable, Sendable {
         }
     }
 
-    private static func key(
+    private static func decodeKey(
         _ reader: inout ByteReader,
         bytesMin: Int
     ) throws(DecodingError) -> [UInt8] {
-        let bytes = try reader.block()
+        let bytes = try reader.readSizedBytes()
         guard bytes.count >= bytesMin else { throw DecodingError(offset: reader.offset) }
         return bytes
     }

@@ -11,7 +11,7 @@ struct PartitionSizeScanner {
         var sample: KeySample
     }
 
-    private struct Finding {
+    private struct ScanResult {
         var partition: PartitionID
         var point: SplitPoint
         /// The partition's size when the scan ended.
@@ -23,48 +23,48 @@ struct PartitionSizeScanner {
 
     /// The queued scans; the first is running.
     private var scans: [Scan] = []
-    private var findings: [Finding] = []
+    private var results: [ScanResult] = []
 
-    /// The partition to pass to ``advance(_:_:)``.
+    /// The partition to pass to ``scanNextSlice(of:in:)``.
     var current: PartitionID? { self.scans.first?.partition }
 
     /// Returns the midpoint, unless the partition's size has since changed by more than an eighth.
-    func middle(of partition: PartitionID, bytes: UInt64) -> SplitPoint? {
-        self.findings.first {
+    func midpoint(of partition: PartitionID, bytes: UInt64) -> SplitPoint? {
+        self.results.first {
             $0.partition == partition && max($0.bytes, bytes) - min($0.bytes, bytes) <= bytes / 8
         }?.point
     }
 
     /// Queues a scan unless the midpoint is known or a scan is already queued.
     mutating func requestScan(_ partition: PartitionID, bytes: UInt64) {
-        guard self.middle(of: partition, bytes: bytes) == nil,
+        guard self.midpoint(of: partition, bytes: bytes) == nil,
             !self.scans.contains(where: { $0.partition == partition })
         else { return }
-        self.findings.removeAll { $0.partition == partition }
+        self.results.removeAll { $0.partition == partition }
         self.scans.append(
             Scan(
                 partition: partition,
-                next: PartitionKeys.prefix(partition),
+                next: PartitionStoreKeys.prefix(partition),
                 sample: KeySample(seed: partition.number)
             )
         )
     }
 
-    mutating func keep(where isWanted: (PartitionID) -> Bool) {
+    mutating func retainPartitions(where isWanted: (PartitionID) -> Bool) {
         self.scans.removeAll { !isWanted($0.partition) }
-        self.findings.removeAll { !isWanted($0.partition) }
+        self.results.removeAll { !isWanted($0.partition) }
     }
 
     /// Reads the next slice of the ``current`` partition.
-    mutating func advance(_ partition: Partition, _ store: any Store) throws(StoreError) {
+    mutating func scanNextSlice(of partition: Partition, in store: any Store) throws(StoreError) {
         var scan = self.scans.removeFirst()
         precondition(scan.partition == partition.id)
-        let prefixCount = PartitionKeys.prefix(partition.id).count
+        let prefixCount = PartitionStoreKeys.prefix(partition.id).count
         var (records, bytes, isAtEnd) = (0, 0, true)
         try store.scan(
             .item,
             from: scan.next,
-            to: PartitionKeys.end(partition.id),
+            to: PartitionStoreKeys.upperBound(of: partition.id),
             reverse: false
         ) {
             key,
@@ -87,8 +87,8 @@ struct PartitionSizeScanner {
             keepsCollections: !partition.descriptor.locals.isEmpty,
             isChronological: false
         )
-        self.findings.append(
-            Finding(partition: partition.id, point: point, bytes: partition.sizeBytes)
+        self.results.append(
+            ScanResult(partition: partition.id, point: point, bytes: partition.sizeBytes)
         )
     }
 }

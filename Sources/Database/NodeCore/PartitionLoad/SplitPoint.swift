@@ -4,10 +4,10 @@ public import Primitives
 /// The best boundary at which to split a partition, chosen from keys sampled by size or load.
 public enum SplitPoint: Equatable, Sendable {
     case at(KeyBoundary)
-    case blocked(Blocker)
+    case blocked(UnsplittableReason)
 
     /// The reason why no split would help.
-    public enum Blocker: String, Sendable {
+    public enum UnsplittableReason: String, Sendable {
         case noKeys = "there are no keys to go by: it is empty, or only scanned"
         case oneItem = "nearly all of it is one item, or queries of one partition key"
         case localIndex = "nearly all of it is one item collection, and there is a local index"
@@ -16,7 +16,7 @@ public enum SplitPoint: Equatable, Sendable {
     }
 
     /// Keys from one source in sampling order, with their total weight.
-    public struct Sample: Equatable, Sendable {
+    public struct WeightedKeySample: Equatable, Sendable {
         public var keys: [ItemKey]
         public var weight: UInt64
 
@@ -36,7 +36,7 @@ public enum SplitPoint: Equatable, Sendable {
     ///
     /// Set `keepsCollections` if the table has a local index. Set `isChronological` if the keys
     /// come from requests, so that their order shows how the load moves.
-    public init(_ samples: [Sample], keepsCollections: Bool, isChronological: Bool) {
+    public init(_ samples: [WeightedKeySample], keepsCollections: Bool, isChronological: Bool) {
         let keys = samples.flatMap { sample in
             sample.keys.map { (key: $0, weight: max(1, sample.weight / UInt64(sample.keys.count))) }
         }.sorted { $0.key < $1.key }
@@ -55,24 +55,24 @@ public enum SplitPoint: Equatable, Sendable {
                 inside = (lesser, place)
             }
         }
-        func isWorth(_ lesser: UInt64, _ divisor: UInt64) -> Bool {
+        func isBalancedEnough(_ lesser: UInt64, _ divisor: UInt64) -> Bool {
             lesser > 0 && lesser * divisor >= total
         }
-        var blocker = keys.isEmpty ? Blocker.noKeys : .oneItem
-        if !isWorth(between.lesser, Self.goodDivisor), inside.lesser > between.lesser,
-            isWorth(inside.lesser, Self.leastDivisor)
+        var blocker = keys.isEmpty ? UnsplittableReason.noKeys : .oneItem
+        if !isBalancedEnough(between.lesser, Self.goodDivisor), inside.lesser > between.lesser,
+            isBalancedEnough(inside.lesser, Self.leastDivisor)
         {
             let key = keys[inside.place].key
             if keepsCollections {
                 blocker = .localIndex
-            } else if isChronological, Self.isSequential(samples, in: key.token) {
+            } else if isChronological, Self.isSequentialAccess(samples, in: key.token) {
                 blocker = .sequential
             } else {
                 self = .at(KeyBoundary(key: key.bytes))
                 return
             }
         }
-        guard isWorth(between.lesser, Self.leastDivisor) else {
+        guard isBalancedEnough(between.lesser, Self.leastDivisor) else {
             self = .blocked(blocker)
             return
         }
@@ -83,7 +83,7 @@ public enum SplitPoint: Equatable, Sendable {
     /// Whether the later requests for an item collection lie on one side of the earlier ones.
     ///
     /// Clients overtake each other, so a few may not.
-    private static func isSequential(_ samples: [Sample], in token: Token) -> Bool {
+    private static func isSequentialAccess(_ samples: [WeightedKeySample], in token: HashToken) -> Bool {
         let busiest = samples.max { $0.weight < $1.weight }?.keys ?? []
         let keys = busiest.filter { $0.token == token }
         let half = keys.count / 2

@@ -6,13 +6,13 @@ import Raft
 import RaftGroups
 
 /// The pending changes that an operator lets through their pauses.
-public enum DeliverySelection: Sendable {
+public enum PausedChangeSelection: Sendable {
     /// An ID that is not pending in a partition which the node leads is ignored.
     case ids([String])
     case all(ChangeFilter)
 }
 
-public enum DeliveryError: Error, Equatable, Sendable {
+public enum ChangeDeliveryError: Error, Equatable, Sendable {
     /// Nothing was delivered.
     case rejected(String)
     /// The changes were released, and may still arrive.
@@ -20,9 +20,9 @@ public enum DeliveryError: Error, Equatable, Sendable {
 }
 
 /// A delivery that waits for its destinations.
-struct Delivery {
-    struct Part {
-        let feed: WaitingChange.Feed
+struct PausedChangeDelivery {
+    struct FeedProgress {
+        let feed: UndeliveredChange.FeedID
         /// The changes that have not arrived.
         var changes: [LoggedChange] = []
         /// The log entry that records the completed delivery for later leaders.
@@ -30,24 +30,24 @@ struct Delivery {
     }
 
     let number: UInt64
-    let changes: [WaitingChange]
+    let changes: [UndeliveredChange]
     let deadline: Instant
-    var parts: [Part] = []
+    var parts: [FeedProgress] = []
 }
 
 /// Releases selected changes from a paused feed and confirms that they arrived.
 struct DeliveryController {
 /// Deliveries that wait for their destinations.
-private(set) var deliveries: [Delivery] = []
+private(set) var deliveries: [PausedChangeDelivery] = []
 
-    mutating func deliver(_ selection: DeliverySelection, as number: UInt64, _ context: inout NodeContext) {
-        do throws(DeliveryError) {
+    mutating func deliver(_ selection: PausedChangeSelection, as number: UInt64, _ context: inout NodeContext) {
+        do throws(ChangeDeliveryError) {
             guard self.deliveries.count < NodeLimits.deliveriesMax else {
                 throw .rejected("\(NodeLimits.deliveriesMax) deliveries are in progress; try again")
             }
             let changes = try self.changes(selection, &context)
             let deadline = context.turn.now + NodeLimits.deliveryTimeout
-            var delivery = Delivery(number: number, changes: changes, deadline: deadline)
+            var delivery = PausedChangeDelivery(number: number, changes: changes, deadline: deadline)
             for waiting in changes {
                 let known = delivery.parts.firstIndex { $0.feed == waiting.feed }
                 if known == nil { delivery.parts.append(.init(feed: waiting.feed)) }
@@ -55,14 +55,14 @@ private(set) var deliveries: [Delivery] = []
             }
             self.deliveries.append(delivery)
         } catch {
-            context.outbox.add(.delivered(number, .failure(error)))
+            context.outbox.addEffect(.delivered(number, .failure(error)))
         }
     }
 
-    private func changes(_ selection: DeliverySelection, _ context: inout NodeContext) throws(DeliveryError)
-        -> [WaitingChange]
+    private func changes(_ selection: PausedChangeSelection, _ context: inout NodeContext) throws(ChangeDeliveryError)
+        -> [UndeliveredChange]
     {
-        let outcome: Result<[WaitingChange], DeliveryError>
+        let outcome: Result<[UndeliveredChange], ChangeDeliveryError>
         do throws(StoreError) {
             switch selection {
             case .ids(let ids): outcome = try self.changes(named: ids, &context)
@@ -75,21 +75,21 @@ private(set) var deliveries: [Delivery] = []
         return try outcome.get()
     }
 
-    private static let tooMany = DeliveryError.rejected(
+    private static let tooMany = ChangeDeliveryError.rejected(
         "one delivery can have at most \(NodeLimits.deliveredChangesMax) changes and "
             + "\(NodeLimits.pendingBytes >> 20) MB per node; select fewer, or heal the pause"
     )
 
     private func changes(matching filter: ChangeFilter, _ context: inout NodeContext) throws(StoreError) -> Result<
-        [WaitingChange], DeliveryError
+        [UndeliveredChange], ChangeDeliveryError
     > {
         let list = try PendingChangeReader.pendingChanges(
             filter,
             limit: NodeLimits.deliveredChangesMax,
             now: context.turn.now, context
         )
-        guard !list.more else { return .failure(Self.tooMany) }
-        if let table = list.leaderless {
+        guard !list.hasMore else { return .failure(Self.tooMany) }
+        if let table = list.leaderlessTable {
             return .failure(.rejected("table \(table) has a partition without a leader; try again"))
         }
         // Only an index or a stream of such a table can be paused, and the filter may name one.
@@ -112,9 +112,9 @@ private(set) var deliveries: [Delivery] = []
     }
 
     private func changes(named ids: [String], _ context: inout NodeContext) throws(StoreError) -> Result<
-        [WaitingChange], DeliveryError
+        [UndeliveredChange], ChangeDeliveryError
     > {
-        var (changes, chosen) = ([WaitingChange](), Set<String>())
+        var (changes, chosen) = ([UndeliveredChange](), Set<String>())
         var budget = NodeLimits.pendingBytes
         for id in ids where !chosen.contains(id) {
             let entry = try PendingChangeReader.pendingChanges(inEntryOf: id, budget: &budget, context)
@@ -135,7 +135,7 @@ private(set) var deliveries: [Delivery] = []
     }
 
     /// Describes the earlier change that an index or stream must get first, if there is one.
-    private func blocker(of named: WaitingChange, after chosen: Set<String>, budget: inout Int, _ context: NodeContext)
+    private func blocker(of named: UndeliveredChange, after chosen: Set<String>, budget: inout Int, _ context: NodeContext)
         throws(StoreError) -> String?
     {
         guard let group = context.groups[partition: named.feed.partition] else { return nil }
@@ -162,35 +162,35 @@ private(set) var deliveries: [Delivery] = []
     /// Releases the changes of all deliveries, and reports those that have ended.
     mutating func advanceDeliveries(_ context: inout NodeContext) {
         for var delivery in exchange(&self.deliveries, with: []) {
-            do throws(DeliveryError) {
-                var open: [Delivery.Part] = []
+            do throws(ChangeDeliveryError) {
+                var open: [PausedChangeDelivery.FeedProgress] = []
                 for var part in delivery.parts {
                     let hasArrived = try self.advance(&part, of: delivery, &context)
                     if !hasArrived { open.append(part) }
                 }
                 delivery.parts = open
                 if open.isEmpty {
-                    context.outbox.add(.delivered(delivery.number, .success(delivery.changes)))
+                    context.outbox.addEffect(.delivered(delivery.number, .success(delivery.changes)))
                 } else {
                     self.deliveries.append(delivery)
                 }
             } catch {
-                context.outbox.add(.delivered(delivery.number, .failure(error)))
+                context.outbox.addEffect(.delivered(delivery.number, .failure(error)))
             }
         }
         
     }
 
     /// Returns whether the destination has applied the part's changes.
-    private func advance(_ part: inout Delivery.Part, of delivery: Delivery, _ context: inout NodeContext)
-        throws(DeliveryError) -> Bool
+    private func advance(_ part: inout PausedChangeDelivery.FeedProgress, of delivery: PausedChangeDelivery, _ context: inout NodeContext)
+        throws(ChangeDeliveryError) -> Bool
     {
         let group = context.groups[partition: part.feed.partition].flatMap { $0.isReadyLeader ? $0 : nil }
         let (feed, isLate) = (part.feed, delivery.deadline <= context.turn.now)
         if let entry = part.recordedAt {
             return isLate || group.map { $0.applied.value >= entry } != false
         }
-        func failure(_ reason: String, _ advice: String) -> DeliveryError {
+        func failure(_ reason: String, _ advice: String) -> ChangeDeliveryError {
             let first = delivery.changes.first { $0.feed == feed }
             return .unconfirmed(
                 "\(first?.destination ?? "") did not confirm the changes of table "
@@ -198,22 +198,22 @@ private(set) var deliveries: [Delivery] = []
             )
         }
         guard let group else { throw failure("before their leader changed", "list them again") }
-        part.changes.removeAll { group.isPending($0, for: feed.destination) == false }
+        part.changes.removeAll { group.isChangePending($0, for: feed.destination) == false }
         guard let first = part.changes.first else {
-            group.recordProgress(&context.turn)
+            group.recordAllCursors(&context.turn)
             part.recordedAt = group.lastProposed
             return group.applied.value >= group.lastProposed
         }
-        guard group.isPending(first, for: feed.destination) != nil else {
+        guard group.isChangePending(first, for: feed.destination) != nil else {
             throw failure("before it was removed or rebuilt", "list them again")
         }
         guard !isLate else {
             let seconds = NodeLimits.deliveryTimeout / .seconds(1)
             throw failure("within \(seconds) s", "check that no other fault blocks it")
         }
-        group.release(part.changes, to: feed.destination, &context.turn)
+        group.releasePausedChanges(part.changes, to: feed.destination, &context.turn)
         // A stream has its records as soon as they are released.
-        guard feed.destination == .stream, group.isPending(first, for: .stream) == false else {
+        guard feed.destination == .stream, group.isChangePending(first, for: .stream) == false else {
             return false
         }
         return try self.advance(&part, of: delivery, &context)

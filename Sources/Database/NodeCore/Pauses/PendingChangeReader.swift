@@ -8,7 +8,7 @@ import Primitives
 import RaftGroups
 
 /// A committed change that has not reached one of its destinations.
-public struct WaitingChange: Sendable {
+public struct UndeliveredChange: Sendable {
     public enum Kind: Sendable { case replication, index, stream }
 
     /// Such as `us-east-1:7-42r1`: the region, the partition, the log entry and the destination.
@@ -20,7 +20,7 @@ public struct WaitingChange: Sendable {
     /// A region, the name of an index, or `stream`.
     public let destination: String
     public let key: Item
-    let feed: Feed
+    let feed: FeedID
     let change: LoggedChange
 
     /// The item after the change; nil if it was deleted.
@@ -28,7 +28,7 @@ public struct WaitingChange: Sendable {
     public var timestamp: HybridTimestamp { self.change.record.timestamp }
 
     /// The changes of one partition for one destination.
-    struct Feed: Hashable {
+    struct FeedID: Hashable {
         let partition: PartitionID
         let destination: FeedDestination
     }
@@ -44,27 +44,27 @@ public struct ChangeFilter: Sendable {
     }
 }
 
-public struct PendingList: Sendable {
+public struct UndeliveredChangeList: Sendable {
     /// Oldest first, and each partition's in log order.
-    public var changes: [WaitingChange] = []
-    public var more = false
+    public var changes: [UndeliveredChange] = []
+    public var hasMore = false
     /// Why the list may be incomplete.
-    public var unknown: [String] = []
+    public var incompleteReasons: [String] = []
     /// A selected table whose changes no node can list or deliver now.
-    var leaderless: String?
+    var leaderlessTable: String?
 }
 
 /// Lists the committed changes that have not reached a region, an index or a stream.
 enum PendingChangeReader {
     /// Lists the pending changes of the partitions that this node leads.
     static func pendingChanges(_ filter: ChangeFilter, limit: Int, now: Instant, _ context: NodeContext) throws(StoreError)
-        -> PendingList
+        -> UndeliveredChangeList
     {
-        var list = PendingList()
-        var found: [(time: UInt64, change: WaitingChange)] = []
+        var list = UndeliveredChangeList()
+        var found: [(time: UInt64, change: UndeliveredChange)] = []
         var budget = NodeLimits.pendingBytes
         for case let group? in context.groups.partitions {
-            guard let table = context.catalog.liveOrSealedTable(group.home),
+            guard let table = context.catalog.liveOrDeletedTable(group.tableOrIndex),
                 filter.table ?? table.name == table.name
             else { continue }
             func isSelected(_ destination: FeedDestination) -> Bool {
@@ -79,7 +79,7 @@ enum PendingChangeReader {
                         limit: limit + 1,
                         budget: &budget
                     )
-                    if !read.isComplete { list.more = true }
+                    if !read.isComplete { list.hasMore = true }
                     // A replicated write can have an older timestamp than the entry before it.
                     var time: UInt64 = 0
                     for change in read.changes {
@@ -91,18 +91,18 @@ enum PendingChangeReader {
                 self.mayHavePendingChanges(table, context)
             {
                 gaps = ["has a partition without a leader"]
-                list.leaderless = table.name
+                list.leaderlessTable = table.name
             }
             for gap in gaps.map({ "table \(table.name) in \(context.settings.regionName) \($0)" })
-            where !list.unknown.contains(gap) { list.unknown.append(gap) }
+            where !list.incompleteReasons.contains(gap) { list.incompleteReasons.append(gap) }
         }
         if budget <= 0 {
-            list.unknown.append(
+            list.incompleteReasons.append(
                 "only \(NodeLimits.pendingBytes >> 20) MB of changes were read; select a table"
             )
         }
         list.changes = found.sorted { $0.time < $1.time }.prefix(limit).map(\.change)
-        if found.count > limit { list.more = true }
+        if found.count > limit { list.hasMore = true }
         return list
     }
 
@@ -125,8 +125,8 @@ enum PendingChangeReader {
         _ change: LoggedChange,
         in group: PartitionReplica,
         for destination: FeedDestination, _ context: NodeContext
-    ) -> WaitingChange {
-        let (kind, suffix): (WaitingChange.Kind, String) =
+    ) -> UndeliveredChange {
+        let (kind, suffix): (UndeliveredChange.Kind, String) =
             switch destination {
             case .region(let region): (.replication, "r\(region.rank)")
             case .index(_, let start): (.index, "i\(start)")
@@ -135,12 +135,12 @@ enum PendingChangeReader {
         let entry = change.position.entry
         let offset = change.position.number - StreamPosition(entry: entry).number
         let position = offset == 0 ? "\(entry)" : "\(entry).\(offset)"
-        return WaitingChange(
+        return UndeliveredChange(
             id: "\(context.settings.regionName):\(group.id.number)-\(position)\(suffix)",
             kind: kind,
             table: group.partition.descriptor.name,
             destination: self.name(of: destination, context),
-            key: change.key.keyItem(group.partition.descriptor.schema),
+            key: change.key.keyOnlyItem(schema: group.partition.descriptor.schema),
             feed: .init(partition: group.id, destination: destination),
             change: change
         )
@@ -148,7 +148,7 @@ enum PendingChangeReader {
 
     /// Returns the pending changes of the log entry that an ID names, if this node leads it.
     static func pendingChanges(inEntryOf id: String, budget: inout Int, _ context: NodeContext) throws(StoreError)
-        -> [WaitingChange]
+        -> [UndeliveredChange]
     {
         let prefix = context.settings.regionName + ":"
         let numbers = id.utf8.dropFirst(prefix.utf8.count).split { !(0x30...0x39).contains($0) }
@@ -157,7 +157,7 @@ enum PendingChangeReader {
             let entry = numbers[1], let group = context.groups[partition: PartitionID(partition)],
             group.isActiveLeader(context.turn.peers, now: context.turn.now)
         else { return [] }
-        var found: [WaitingChange] = []
+        var found: [UndeliveredChange] = []
         for destination in group.destinations {
             found += try group.pendingChanges(
                 for: destination,

@@ -19,23 +19,23 @@ struct DesiredMembership {
     /// The desired voters, with the preferred leader first.
     let voters: [ReplicaID]
     /// All replicas that receive the log, both voters and learners.
-    private let holders: [ReplicaID]
+    private let allReplicas: [ReplicaID]
     /// Replacement voters; the old voters keep their votes until these are in sync.
     private var arriving: [ReplicaID] = []
     /// Learners that may vote while a voter is rebuilt.
     private var substitutes: [ReplicaID] = []
     /// The index of the catalog command that requested this membership.
     private var since: UInt64 = 0
-    private let version: UInt64
-    private let bug: Bug?
+    private let catalogVersion: UInt64
+    private let bug: InjectedBug?
 
     /// Creates the catalog group's membership, which includes every node of the region.
     init(ofCatalog catalog: Catalog) {
         self.voters = catalog.nodeList.voters.map(catalog.currentReplica)
-        self.holders = catalog.replicas
+        self.allReplicas = catalog.replicas
         self.substitutes = catalog.nodeList.entries.filter { $0.phase == .settled }.map(\.replica)
         self.since = catalog.nodeList.changedAt
-        self.version = catalog.version
+        self.catalogVersion = catalog.version
         self.bug = nil
     }
 
@@ -50,15 +50,15 @@ struct DesiredMembership {
     }
 
     private init(_ partition: PlacedPartition, _ catalog: Catalog) {
-        self.version = catalog.version
+        self.catalogVersion = catalog.version
         self.bug = catalog.bug
         guard let move = catalog.moves[partition.id] else {
             self.voters = partition.replicas
-            self.holders = partition.replicas
+            self.allReplicas = partition.replicas
             return
         }
         self.voters = move.target
-        self.holders = catalog.allReplicas(of: partition).filter {
+        self.allReplicas = catalog.allReplicas(of: partition).filter {
             move.target.contains($0) || catalog.nodeList[$0.node]?.phase != .gone
         }
         self.arriving = move.arriving
@@ -67,7 +67,7 @@ struct DesiredMembership {
 
     /// The final configuration.
     var members: Configuration {
-        Configuration(voters: self.voters, learners: self.learners(beside: self.voters))
+        Configuration(voters: self.voters, learners: self.desiredLearners(forVoters: self.voters))
     }
 
     /// Returns whether a configuration, once committed, permanently has the desired voters.
@@ -80,7 +80,7 @@ struct DesiredMembership {
 
     /// Returns whether both voters and learners are as desired, which is the common case.
     func isReconciled(_ current: Configuration) -> Bool {
-        self.isMet(by: current) && self.hasLearners(current)
+        self.isMet(by: current) && self.hasDesiredLearners(current)
     }
 
     /// Returns the next change from the committed configuration, or nil if none is needed or safe
@@ -94,76 +94,76 @@ struct DesiredMembership {
         inSync: [ReplicaID],
         isCurrent: (ReplicaID) -> Bool
     ) -> Step? {
-        guard current.epoch <= self.version || self.bug == .staleLeaderRegroups else { return nil }
+        guard current.epoch <= self.catalogVersion || self.bug == .staleLeaderRegroups else { return nil }
         // A former incarnation goes first: it can never vote again.
         if let lost = current.voters.first(where: { !isCurrent($0) }), lost != leader {
-            return self.proposal(current.voters.filter { $0 != lost })
+            return self.makeProposal(voters: current.voters.filter { $0 != lost })
         }
         // Change voters only after an entry of this epoch, which a disk that was lost earlier
         // cannot have acknowledged.
-        guard current.epoch >= self.since, self.hasLearners(current) else {
-            return self.proposal(current.voters)
+        guard current.epoch >= self.since, self.hasDesiredLearners(current) else {
+            return self.makeProposal(voters: current.voters)
         }
         let isEarly = self.bug == .demotedBeforePromoted && !self.arriving.isEmpty
         if current.voters.count > self.voters.count - (isEarly ? 1 : 0) {
-            if let step = self.demotion(from: current.voters, leader: leader, inSync: inSync) { return step }
+            if let step = self.planDemotion(from: current.voters, leader: leader, inSync: inSync) { return step }
             if !isEarly { return nil }
         }
-        return self.promotion(from: current.voters, inSync: inSync)
+        return self.planPromotion(from: current.voters, inSync: inSync)
     }
 
-    private func promotion(from current: [ReplicaID], inSync: [ReplicaID]) -> Step? {
+    private func planPromotion(from current: [ReplicaID], inSync: [ReplicaID]) -> Step? {
         let inSync = self.bug == .votesBeforeLearning ? inSync + self.arriving : inSync
         // While a voter is rebuilt, an in-sync learner votes instead, in case another disk fails
         // before the rebuild ends.
         let candidates = self.voters + (current.count < self.voters.count ? self.substitutes : [])
         guard let next = candidates.first(where: { inSync.contains($0) && !current.contains($0) }),
-            Self.canCommit(current + [next], inSync)
+            Self.hasInSyncMajority(of: current + [next], inSync: inSync)
         else { return nil }
         // Voters campaign in this order.
         let voters = current + [next]
-        return self.proposal(
-            self.voters.filter(voters.contains) + voters.filter { !self.voters.contains($0) }
+        return self.makeProposal(
+            voters: self.voters.filter(voters.contains) + voters.filter { !self.voters.contains($0) }
         )
     }
 
-    private func demotion(from current: [ReplicaID], leader: ReplicaID, inSync: [ReplicaID])
+    private func planDemotion(from current: [ReplicaID], leader: ReplicaID, inSync: [ReplicaID])
         -> Step?
     {
         guard self.arriving.filter(current.contains).allSatisfy(inSync.contains) else { return nil }
         let extra = current.filter { !self.voters.contains($0) && $0 != leader }
         if let next = extra.last(where: { !inSync.contains($0) }) ?? extra.last {
             let voters = current.filter { $0 != next }
-            return Self.canCommit(voters, inSync) ? self.proposal(voters) : nil
+            return Self.hasInSyncMajority(of: voters, inSync: inSync) ? self.makeProposal(voters: voters) : nil
         }
         guard !self.voters.contains(leader) else { return nil }
         return self.voters.first { current.contains($0) && inSync.contains($0) }.map(Step.transferLeadership)
     }
 
     /// Returns whether a majority is in sync, as a configuration takes effect once it is proposed.
-    private static func canCommit(_ voters: [ReplicaID], _ inSync: [ReplicaID]) -> Bool {
+    private static func hasInSyncMajority(of voters: [ReplicaID], inSync: [ReplicaID]) -> Bool {
         voters.count(where: inSync.contains) > voters.count / 2
     }
 
-    private func learners(beside voters: [ReplicaID]) -> [ReplicaID] {
-        self.holders.filter { holder in !voters.contains { $0.node == holder.node } }
+    private func desiredLearners(forVoters voters: [ReplicaID]) -> [ReplicaID] {
+        self.allReplicas.filter { holder in !voters.contains { $0.node == holder.node } }
     }
 
-    private func hasLearners(_ current: Configuration) -> Bool {
-        let wanted = self.learners(beside: current.voters)
+    private func hasDesiredLearners(_ current: Configuration) -> Bool {
+        let wanted = self.desiredLearners(forVoters: current.voters)
         return wanted.count == current.learners.count
             && wanted.allSatisfy(current.learners.contains)
     }
 
-    private func proposal(_ voters: [ReplicaID]) -> Step {
-        let learners = self.learners(beside: voters)
-        return .propose(Configuration(voters: voters, learners: learners, epoch: self.version))
+    private func makeProposal(voters: [ReplicaID]) -> Step {
+        let learners = self.desiredLearners(forVoters: voters)
+        return .propose(Configuration(voters: voters, learners: learners, epoch: self.catalogVersion))
     }
 }
 
-extension GroupReplica {
+extension RaftGroupReplica {
     /// Returns the members that are caught up with this leader and connected.
-    func inSyncMembers(_ nodes: Peers) -> [ReplicaID] {
+    func inSyncMembers(_ nodes: ClusterPeers) -> [ReplicaID] {
         let peers = self.peers.filter {
             $0.isCaughtUp && $0.isConfirmed && $0.match >= self.membersIndex
                 && nodes.isConnected(to: $0.peer.node)
@@ -174,17 +174,17 @@ extension GroupReplica {
     /// Starts the next membership change, and returns whether there was one.
     ///
     /// The replica must be a serving leader with no change in flight.
-    func reconcileMembers(toward desired: DesiredMembership, _ catalog: Catalog, _ turn: inout Turn) -> Bool {
+    func reconcileMembers(toward desired: DesiredMembership, _ catalog: Catalog, _ turn: inout EventLoopContext) -> Bool {
         guard !desired.isReconciled(self.members) else { return false }
         let step = desired.nextStep(
             from: self.members,
             leader: self.replica,
             inSync: self.inSyncMembers(turn.peers),
-            isCurrent: catalog.isCurrent
+            isCurrent: catalog.isOnCurrentDisk
         )
         switch step {
         case nil: return false
-        case .propose(let members): self.propose(members, &turn)
+        case .propose(let members): self.proposeMembership(members, &turn)
         case .transferLeadership(let successor): self.transferLeadership(to: successor, &turn)
         }
         return true

@@ -12,7 +12,7 @@ struct LeadershipDrain {
     /// The time at which the drain expires, in case its requester has died.
     private var until = Instant.zero
 
-    mutating func begin(of node: NodeID, until: Instant) {
+    mutating func beginDraining(_ node: NodeID, until: Instant) {
         self.node = node
         self.until = until
     }
@@ -20,7 +20,7 @@ struct LeadershipDrain {
     func isDraining(_ node: NodeID, now: Instant) -> Bool { node == self.node && now < self.until }
 
     /// Picks the next leader round-robin among the voters that have all committed entries.
-    static func successor(in group: GroupReplica, _ turn: borrowing Turn, number: Int) -> ReplicaID?
+    static func chooseNextLeader(in group: RaftGroupReplica, _ turn: borrowing EventLoopContext, number: Int) -> ReplicaID?
     {
         guard group.isReadyLeader, !group.isChangingMembers, !group.isTransferringLeadership else { return nil }
         var fit: [ReplicaID] = []

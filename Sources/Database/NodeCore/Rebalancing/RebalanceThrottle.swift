@@ -10,16 +10,16 @@ struct RebalanceThrottle {
 
     var canSend: Bool { self.allowance > 0 }
 
-    mutating func tick(bytesPerSecond: Int) {
+    mutating func replenishAllowance(bytesPerSecond: Int) {
         let share = max(1, bytesPerSecond / Int(.seconds(1) / NodeTiming.tick))
         // Cap the debt: log entries are not throttled and must not starve snapshots.
         self.allowance = min(share, max(self.allowance, -bytesPerSecond) + share)
     }
 
-    mutating func recordSent(_ bytes: Int) {
+    mutating func recordSent(bytes: Int) {
         self.bytesSent += UInt64(bytes)
         self.allowance -= bytes
     }
 
-    mutating func recordReceived(_ bytes: Int) { self.bytesReceived += UInt64(bytes) }
+    mutating func recordReceived(bytes: Int) { self.bytesReceived += UInt64(bytes) }
 }

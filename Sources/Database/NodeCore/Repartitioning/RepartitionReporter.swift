@@ -11,36 +11,36 @@ import RaftGroups
 enum RepartitionReporter {
 
     /// Returns the reports of all locally led parents, including retired ones.
-    static func reports(
+    static func makeProgressReports(
         _ catalog: Catalog,
-        _ groups: GroupTable,
+        _ groups: RaftReplicaRegistry,
         _ triggers: TriggerController,
-        _ turn: inout Turn
-    ) -> [LineageReport] {
+        _ turn: inout EventLoopContext
+    ) -> [ParentPartitionReport] {
         var reports = catalog.lineage.inFlight.flatMap(\.parents).compactMap { id in
-            groups[partition: id].flatMap { Self.report(ofParent: $0, now: turn.now) }
+            groups[partition: id].flatMap { Self.makeTransferReport(ofParent: $0, now: turn.now) }
         }
         for retired in catalog.lineage.retired {
             guard let group = groups[partition: retired.id], group.isActiveLeader(turn.peers, now: turn.now)
             else { continue }
-            let readers = catalog.liveOrSealedTable(retired.table)?.streamReaders ?? []
-            let discharge = RetiredDeliveryStatus(
+            let readers = catalog.liveOrDeletedTable(retired.table)?.streamReaders ?? []
+            let discharge = RetiredPartitionProgress(
                 indexes: group.areIndexesCaughtUp || group.isSealed,
                 regions: group.areRegionsCaughtUp || group.isSealed,
-                triggers: readers.filter { triggers.isDone($0, in: group) }.map(\.number)
+                triggers: readers.filter { triggers.hasDeliveredAll(to: $0, in: group) }.map(\.number)
             )
-            let remains = retired.isFullyDelivered ? Self.remainingData(of: group, &turn) : .more
+            let remains = retired.isFullyDelivered ? Self.checkRetainedData(of: group, &turn) : .more
             // Report only changes, since a retired partition can stay unchanged for a day.
-            if remains != .more || catalog.updatedRetirement(retired, with: discharge) != retired {
+            if remains != .more || catalog.updatedRetiredPartition(retired, with: discharge) != retired {
                 reports.append(.retired(retired.id, discharge, remains))
             }
         }
         return reports
     }
 
-    static func report(ofParent group: PartitionReplica, now: Instant) -> LineageReport? {
+    static func makeTransferReport(ofParent group: PartitionReplica, now: Instant) -> ParentPartitionReport? {
         guard let (repartition, progress) = group.transferProgress(now: now) else { return nil }
-        let reported: LineageReport.Progress =
+        let reported: ParentPartitionReport.Progress =
             switch progress {
             case .copying: .copying
             case .caughtUp: .caughtUp
@@ -50,16 +50,16 @@ enum RepartitionReporter {
         return .parent(group.id, of: repartition, reported)
     }
 
-    private static func remainingData(of group: PartitionReplica, _ turn: inout Turn)
-        -> LineageReport.RetainedData
+    private static func checkRetainedData(of group: PartitionReplica, _ turn: inout EventLoopContext)
+        -> ParentPartitionReport.RetainedData
     {
         guard group.shards.isEmpty, group.partition.unarchivedAfter == nil else { return .more }
         do throws(StoreError) {
-            if try group.partition.hasDecisions(turn.store) { return .more }
+            if try group.partition.hasTransactionDecisions(in: turn.store) { return .more }
         } catch {
             turn.failure = error
             return .more
         }
-        return group.partition.ledger.entries > 0 ? .conflicts : .nothing
+        return group.partition.conflictCounts.entries > 0 ? .conflicts : .nothing
     }
 }

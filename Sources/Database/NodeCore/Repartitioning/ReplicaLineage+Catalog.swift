@@ -8,17 +8,17 @@ extension ReplicaLineage {
     init(of id: PartitionID, _ catalog: Catalog) {
         let lineage = catalog.lineage
         self.init()
-        self.version = catalog.version
-        if let repartition = lineage.repartition(of: id) {
+        self.catalogVersion = catalog.version
+        if let repartition = lineage.activeRepartition(of: id) {
             self.children = repartition.children.compactMap { catalog.map.partition($0) }
             self.isDraining = repartition.phase != .filling
             self.isClosing = repartition.phase == .closing
         }
-        let retired = lineage.retirement(of: id)
+        let retired = lineage.retiredPartition(id)
         self.isRetired = retired != nil
-        self.isDischarged = retired?.isFullyDelivered == true
-        self.isFilling = lineage.isFillingChild(id)
-        let ancestors = catalog.ancestors(of: id)
+        self.isFullyDelivered = retired?.isFullyDelivered == true
+        self.isFilling = lineage.isChildBeingCopied(id)
+        let ancestors = catalog.ancestorPartitions(of: id)
         self.awaitsIndexes = self.isFilling || ancestors.contains(where: \.hasPendingIndexChanges)
         self.awaitsRegions = self.isFilling || ancestors.contains(where: \.hasUnreplicatedChanges)
         self.triggersDone = ancestors.first?.triggersDone.filter { trigger in

@@ -45,15 +45,15 @@ extension NodeReporter {
     public func name(of group: PartitionID) -> String {
         guard group != .catalog else { return "the catalog" }
         guard let home = self.context.catalog.tableID(of: group) else { return "\(group.number)" }
-        let aside = self.context.catalog.lineage.isFillingChild(group) ? "heir" : "retired"
+        let aside = self.context.catalog.lineage.isChildBeingCopied(group) ? "heir" : "retired"
         let position =
             self.context.catalog.partitions(of: home).firstIndex { $0.id == group }.map { "\($0 + 1)" }
             ?? "(\(aside), group \(group.number))"
-        if let table = self.context.catalog.liveOrSealedTable(home) {
+        if let table = self.context.catalog.liveOrDeletedTable(home) {
             let isSealed = self.context.catalog.table(home) == nil
             return "\(table.name) \(position)" + (isSealed ? " (deleted)" : "")
         }
-        guard let (table, index) = self.context.catalog.index(home) else { return "\(group.number)" }
+        guard let (table, index) = self.context.catalog.findGlobalIndex(home) else { return "\(group.number)" }
         return "\(table.name)/\(index.name) \(position)"
     }
 
@@ -75,7 +75,7 @@ extension NodeReporter {
     }
 
     /// Returns each node's rebuild progress in the groups that this node leads.
-    public func rebuildProgress(in led: [GroupRedundancy]) -> [NodeRebuildProgress] {
+    public func rebuildProgress(in led: [RaftGroupRedundancy]) -> [NodeRebuildProgress] {
         var rebuilds = self.context.catalog.replicas.map {
             // Add one for the catalog group.
             NodeRebuildProgress(replica: $0, placed: self.context.catalog.map.replicaCount(of: $0.node) + 1)
@@ -85,14 +85,14 @@ extension NodeReporter {
             for position in rebuilds.indices {
                 let replica = rebuilds[position].replica
                 guard
-                    partition?.replicas.contains(where: replica.sharesDisk)
+                    partition?.replicas.contains(where: replica.isSameNodeIncarnation)
                         ?? (group.id == .catalog)
                 else { continue }
                 if self.context.catalog.map.partition(group.id) == nil, group.id != .catalog {
                     rebuilds[position].sealed += 1
                 }
                 rebuilds[position].bytes += group.bytes
-                switch group.copies.first(where: { $0.replica.sharesDisk(with: replica) })?
+                switch group.copies.first(where: { $0.replica.isSameNodeIncarnation(as: replica) })?
                     .condition
                 {
                 case .inSync:

@@ -30,21 +30,21 @@ public var inspector: ReplicaInspector { ReplicaInspector(groups: self.context.g
 
     /// Returns the table, possibly deleted, whose stream a partition holds.
     public func table(streamedBy partition: PartitionID) -> TableRecord? {
-        self.context.catalog.table(streamedBy: partition)
+        self.context.catalog.baseTable(ofPartition: partition)
     }
 
     /// Returns the versions applied since the last call, in order per partition.
     ///
     /// Call it after the turn is committed.
-    public mutating func takeApplyRecords() -> [ApplyRecord] { self.context.turn.takeApplyRecords() }
+    public mutating func takeApplyRecords() -> [AppliedWriteRecord] { self.context.turn.takeAppliedVersions() }
 
     /// Returns the records that trigger functions accepted since the last call.
-    public mutating func takeDeliveries() -> [DeliveryRecord] { self.triggers.takeDeliveries() }
+    public mutating func takeDeliveries() -> [TriggerDeliveryRecord] { self.triggers.takeDeliveryRecords() }
 
     /// Returns the TTL deletions proposed since the last call.
     ///
     /// Call it before performing the turn's effects, so that no client has observed them yet.
-    public mutating func takeSweepRecords() -> [SweepRecord] { self.context.turn.takeSweepRecords() }
+    public mutating func takeSweepRecords() -> [TTLDeletionRecord] { self.context.turn.takeTTLDeletions() }
 
     /// The number of locally led groups that have another voter.
     public var transferableCount: Int {
@@ -61,35 +61,35 @@ public var inspector: ReplicaInspector { ReplicaInspector(groups: self.context.g
     /// The catalog is skipped while its version equals `checkedCatalog`.
     public func checkTurn(checkedCatalog: UInt64?) -> [String] {
         var broken = InvariantViolations()
-        for group in self.context.turn.schedule.flushed where group.isHosted {
+        for group in self.context.turn.scheduler.flushed where group.isHosted {
             ReplicaInvariants.check(group, &broken, self.context)
         }
         if self.context.catalog.version != checkedCatalog {
-            broken.add(self.context.catalog.checkInvariants(), of: "catalog")
+            broken.append(contentsOf: self.context.catalog.checkInvariants(), context: "catalog")
         }
         return broken.list
     }
 
     public var partitionMap: PartitionMap { self.context.catalog.map }
 
-    public var lineage: Lineage { self.context.catalog.lineage }
+    public var lineage: PartitionLineage { self.context.catalog.lineage }
 
     /// Returns the wait records since the last call; see ``NodeSettings/recordsWaits``.
-    public mutating func takeWaitRecords() -> [WaitRecord] {
+    public mutating func takeWaitRecords() -> [CommitWaitEvent] {
         guard !self.context.requests.waits.isEmpty else { return [] }
         defer { self.context.requests.waits = [] }
         return self.context.requests.waits
     }
 
     /// Returns the client or peer on whose behalf a call was made, or nil for internal calls.
-    public func requester(ofCall call: UInt64) -> Origin? { self.context.requests.requester(ofCall: call) }
+    public func requester(ofCall call: UInt64) -> OperationOrigin? { self.context.requests.requester(ofCall: call) }
 
     /// Returns the usage since the last call; key counts accumulate until a call with `withKeys`.
-    public mutating func takeUsage(withKeys: Bool) -> UsagePage {
-        for (table, source, lags) in self.context.turn.inboundLag.takeUnreported() {
-            self.context.admission.usage.recordLag(lags, from: source, of: table)
+    public mutating func takeUsage(withKeys: Bool) -> NodeUsageBatch {
+        for (table, source, lags) in self.context.turn.inboundLag.takeUnreportedLags() {
+            self.context.admission.usage.recordReplicationLag(lags, from: source, of: table)
         }
-        return self.context.admission.usage.takePage(withKeys: withKeys, self.context.catalog)
+        return self.context.admission.usage.takeUsageBatch(withKeys: withKeys, self.context.catalog)
     }
 
     /// Returns whether this node holds a group's leader lease.
@@ -103,10 +103,10 @@ public var inspector: ReplicaInspector { ReplicaInspector(groups: self.context.g
     public var slotCount: Int { self.context.groups.slots.count }
 
     /// The slots of groups that the last turn flushed: no other group has changed in it.
-    public var flushedSlots: [Int] { self.context.turn.schedule.flushed.map(\.slot) }
+    public var flushedSlots: [Int] { self.context.turn.scheduler.flushed.map(\.slot) }
 
     /// The latest time that the hybrid clock has issued or observed.
     public var hybridClockTime: UInt64 { self.context.turn.clocks.hybrid.last }
 
-    public var duplicateRules: [DuplicateRule] { self.triggers.duplicateRules }
+    public var duplicateRules: [DuplicateDeliveryRule] { self.triggers.duplicateRules }
 }

@@ -8,7 +8,7 @@ public import Primitives
 public struct KeyRoute: Sendable {
     public var table: String
     public var partitionKey: KeyAttribute
-    public var tokens: ClosedRange<Token>
+    public var tokens: ClosedRange<HashToken>
 }
 
 extension Node {
@@ -20,7 +20,7 @@ extension Node {
         case .getItem(let read) where read.consistentRead: (name, item) = (read.table, read.key)
         default: return nil
         }
-        guard let table = self.context.catalog.layout(ofTable: name),
+        guard let table = self.context.catalog.servingTableLayout(named: name),
             let key = try? ItemKey(table.schema, from: item),
             let range = self.context.catalog.map.partition(of: table.id, holding: key.bytes)?.range
         else { return nil }

@@ -69,7 +69,7 @@ extension NodeReporter {
                 for partition in self.context.catalog.partitions(of: table.id) {
                     guard let group = self.readyLeader(of: partition.id) else { continue }
                     let local = group.partition
-                    let expected = try local.expectedEntries(of: index.definition, self.context.turn.store)
+                    let expected = try local.expectedIndexDigest(of: index.definition, in: self.context.turn.store)
                     digest.expectedCount += expected.count
                     digest.expectedSum &+= expected.sum
                     digest.led += 1

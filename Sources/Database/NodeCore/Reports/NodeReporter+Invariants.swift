@@ -13,7 +13,7 @@ extension NodeReporter {
         var broken = InvariantViolations()
         self.checkTables(&broken)
         for case let group? in self.context.groups.slots { ReplicaInvariants.check(group, &broken, self.context) }
-        broken.add(self.context.catalog.checkInvariants(), of: "catalog")
+        broken.append(contentsOf: self.context.catalog.checkInvariants(), context: "catalog")
         if sampleDigests, !self.context.groups.slots.isEmpty {
             let slot = Int(sample % UInt64(self.context.groups.slots.count))
             ReplicaInvariants.checkStoredState(self.context.groups.slots[slot], &broken, self.context)
@@ -29,12 +29,12 @@ extension NodeReporter {
     }
 
     private func checkTables(_ broken: inout InvariantViolations) {
-        broken.add(self.context.turn.clocks.hybrid.checkInvariants(), of: "clock")
-        broken.add(self.context.requests.checkInvariants(), of: "requests")
-        broken.add(self.snapshots.outgoingSnapshots.checkInvariants(), of: "snapshots")
-        broken.add(self.context.groups.checkInvariants(), of: "groups")
-        broken.add(self.context.groups.checkWindows(bytesMax: self.context.settings.shippedBytesMax), of: "regions")
-        broken.add(self.context.turn.schedule.checkInvariants(self.context.groups), of: "schedule")
+        broken.append(contentsOf: self.context.turn.clocks.hybrid.checkInvariants(), context: "clock")
+        broken.append(contentsOf: self.context.requests.checkInvariants(), context: "requests")
+        broken.append(contentsOf: self.snapshots.outgoingSnapshots.checkInvariants(), context: "snapshots")
+        broken.append(contentsOf: self.context.groups.checkInvariants(), context: "groups")
+        broken.append(contentsOf: self.context.groups.checkSendWindows(bytesMax: self.context.settings.shippedBytesMax), context: "regions")
+        broken.append(contentsOf: self.context.turn.scheduler.checkInvariants(self.context.groups), context: "schedule")
         let waiters = self.context.groups.slots.reduce(0) { $0 + ($1?.waiterCount ?? 0) }
         broken.expect(
             self.context.requests.pending.count == waiters,

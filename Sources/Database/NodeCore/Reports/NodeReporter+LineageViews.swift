@@ -48,7 +48,7 @@ extension NodeReporter {
             let name = "retired partition \(retired.id.number)"
             if retired.hasPendingIndexChanges { return "\(name) owes indexes" }
             if retired.hasUnreplicatedChanges { return "\(name) owes other regions" }
-            let triggers = self.context.catalog.liveOrSealedTable(retired.table)?.streamReaders ?? []
+            let triggers = self.context.catalog.liveOrDeletedTable(retired.table)?.streamReaders ?? []
             if triggers.count > retired.triggersDone.count { return "\(name) owes a trigger" }
             if self.context.groups[partition: retired.id]?.partition.itemCount ?? 0 > 0 {
                 return "\(name) has items"

@@ -39,7 +39,7 @@ public struct PartitionDigest: Sendable {
 }
 
 /// An item or tombstone as it contributes to a digest bucket.
-public struct DigestKey: Sendable {
+public struct ItemDigestEntry: Sendable {
     public var key: Item
     public var timestamp: HybridTimestamp
     public var hash: UInt64
@@ -56,8 +56,8 @@ public struct ConflictLedgerEntry: Sendable {
 
 /// Snapshots of a node's state for operators.
 extension NodeReporter {
-    public func resourceReports() -> [ResourceReport] {
-        self.context.catalog.resourceReports()
+    public func resourceReports() -> [TableCapacityReport] {
+        self.context.catalog.makeCapacityReports()
     }
 
     public func indexBackfillProgress(now: Instant) -> [IndexBackfillFraction] {
@@ -104,8 +104,8 @@ extension NodeReporter {
             return InboundLag(
                 table: table.name,
                 source: entry.source,
-                histogram: entry.meter.lags.window(seconds: seconds, now: now),
-                untilSent: entry.meter.untilSent.window(seconds: seconds, now: now)
+                histogram: entry.meter.lags.mergedHistogram(lastSeconds: seconds, now: now),
+                untilSent: entry.meter.untilSent.mergedHistogram(lastSeconds: seconds, now: now)
             )
         }
     }
@@ -114,7 +114,7 @@ extension NodeReporter {
         var found: [OutboundLag] = []
         for case let group? in self.context.groups.partitions {
             let backlogs = group.backlogs
-            guard !backlogs.isEmpty, let table = self.context.catalog.table(group.home)
+            guard !backlogs.isEmpty, let table = self.context.catalog.table(group.tableOrIndex)
             else { continue }
             for backlog in backlogs {
                 let known = found.firstIndex {
@@ -151,7 +151,7 @@ extension NodeReporter {
                         && now.map { group.isActiveLeader(self.context.turn.peers, now: $0) } ?? group.isReadyLeader,
                     total: local.digest.total,
                     buckets: local.digest.buckets.enumerated().compactMap { bucket, sum in
-                        let tokens = local.digest.tokens(of: bucket)
+                        let tokens = local.digest.tokenRange(ofBucket: bucket)
                         return KeyRange(first: tokens.lowerBound, last: tokens.upperBound)
                             .intersection(partition.range).map { ($0.start, sum) }
                     },
@@ -170,15 +170,15 @@ extension NodeReporter {
     public func digestKeys(
         _ range: KeyRange,
         of id: PartitionID
-    ) throws(StoreError) -> (keys: [DigestKey], next: KeyBoundary?)? {
+    ) throws(StoreError) -> (keys: [ItemDigestEntry], next: KeyBoundary?)? {
         guard let table = self.context.catalog.map.table(of: id).flatMap({ self.context.catalog.table($0) }),
             let group = self.context.groups[partition: id], group.isReadyLeader, group.ownsKeys,
             group.partition.range.covers(range)
         else { return nil }
         let slice = try group.partition.digestEntries(of: range, self.context.turn.store)
         let keys = slice.entries.map { entry in
-            DigestKey(
-                key: entry.key.keyItem(table.schema),
+            ItemDigestEntry(
+                key: entry.key.keyOnlyItem(schema: table.schema),
                 timestamp: entry.timestamp,
                 hash: entry.hash,
                 isDeleted: entry.isTombstone
@@ -191,14 +191,14 @@ extension NodeReporter {
     ///
     /// The outer optional is nil unless this node leads the partition and can read it.
     public func peek(at key: Item, of name: String, now: Instant) -> ItemRecord?? {
-        guard let table = self.context.catalog.layout(ofTable: name),
+        guard let table = self.context.catalog.servingTableLayout(named: name),
             let key = try? ItemKey(table.schema, keyAttributes: key),
             let placed = self.context.catalog.map.partition(of: table.id, holding: key.bytes),
             let group = self.context.groups[partition: placed.id], group.ownsKeys,
             group.isActiveLeader(self.context.turn.peers, now: now)
         else { return nil }
         do throws(StoreError) {
-            return .some(try group.partition.storedRecord(key, self.context.turn.store))
+            return .some(try group.partition.readStoredRecord(key, from: self.context.turn.store))
         } catch {
             return nil
         }
@@ -212,11 +212,11 @@ extension NodeReporter {
     ) throws(StoreError) -> [ConflictLedgerEntry]? {
         guard let group = self.context.groups[partition: id], group.isReadyLeader else { return nil }
         let partition = group.partition
-        return try partition.conflicts(after: number, max: limit, self.context.turn.store).map { entry in
+        return try partition.readConflicts(after: number, max: limit, from: self.context.turn.store).map { entry in
             ConflictLedgerEntry(
                 number: entry.number,
                 record: entry.record,
-                key: ItemKey(trusted: entry.record.key).keyItem(partition.descriptor.schema)
+                key: ItemKey(trusted: entry.record.key).keyOnlyItem(schema: partition.descriptor.schema)
             )
         }
     }

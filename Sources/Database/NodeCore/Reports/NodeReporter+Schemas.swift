@@ -15,7 +15,7 @@ public struct HostedPartition: Sendable {
 extension NodeReporter {
     /// Returns the key schema of a partition's table, even if the table is sealed.
     public func keySchema(of partition: PartitionID) -> KeySchema? {
-        self.context.catalog.table(streamedBy: partition)?.schema
+        self.context.catalog.baseTable(ofPartition: partition)?.schema
     }
 
     /// Returns the name of a partition's table, or nil for a deleted table or an index.

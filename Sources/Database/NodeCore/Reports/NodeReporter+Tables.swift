@@ -38,13 +38,13 @@ extension NodeReporter {
         guard let placed = self.context.catalog.map.partition(of: table, holding: key.bytes),
             let group = self.ledReplica(of: placed.id, now: now)
         else { return nil }
-        let current = try group.partition.storedRecord(key, self.context.turn.store)
-        let query = HistoryQuery(
+        let current = try group.partition.readStoredRecord(key, from: self.context.turn.store)
+        let query = ItemHistoryQuery(
             partition: placed.id,
             ranges: [KeyBounds(from: key.bytes, to: key.bytes + [0])],
             entriesMax: NodeLimits.historyEntries
         )
-        let logged = try query.run(on: group, self.context.catalog, self.context.turn)
+        let logged = try query.findChanges(on: group, self.context.catalog, self.context.turn)
             .flatMap { [$0.after, $0.before] }
         var all: [ItemRecord] = []
         for case let record? in [current] + logged where record != all.last { all.append(record) }

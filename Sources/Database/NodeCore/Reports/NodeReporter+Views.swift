@@ -23,7 +23,7 @@ public struct RegionalTableState: Equatable, Sendable {
 }
 
 /// All stream records of one replica.
-public struct StreamedChanges: Sendable {
+public struct ReplicaStreamRecords: Sendable {
     /// The records, with the sequence numbers that consumers see.
     public var records: [StreamRecord]
     /// Whether the records start at the partition's first change.
@@ -45,7 +45,7 @@ extension NodeReporter {
             arn: summary.arn,
             partition: "aws",
             region: region,
-            account: OwnAccount.id,
+            account: EmulatedAccount.id,
             table: table,
             subresource: "stream/\(summary.label)"
         )
@@ -56,7 +56,7 @@ extension NodeReporter {
     }
 
     /// The replicas here, in slot order.
-    public var groupViews: [GroupView] { self.context.groups.slots.compactMap { $0.map(GroupView.init) } }
+    public var groupViews: [RaftReplicaView] { self.context.groups.slots.compactMap { $0.map(RaftReplicaView.init) } }
 
     /// Returns whether the local catalog lists a partition on any node.
     public func isPlaced(_ partition: PartitionID) -> Bool {
@@ -71,7 +71,7 @@ extension NodeReporter {
 
     /// Returns the index of the last command that changed a table, or zero if it is unknown.
     public func tableVersion(_ name: String) -> UInt64 {
-        self.context.catalog.position(named: name).map { self.context.catalog.tables[$0].version } ?? 0
+        self.context.catalog.tablePosition(named: name).map { self.context.catalog.tables[$0].version } ?? 0
     }
 
     /// Returns this region's state of a table.
@@ -94,7 +94,7 @@ extension NodeReporter {
     public var conflictCount: UInt64 {
         self.context.groups.partitions.reduce(0) { sum, group in
             guard let group, group.isLeader else { return sum }
-            return sum + group.partition.ledger.entries
+            return sum + group.partition.conflictCounts.entries
         }
     }
 
@@ -103,7 +103,7 @@ extension NodeReporter {
         guard let group = self.context.groups.slots[slot], group.isReadyLeader else { return false }
         let members = group.members
         return members.voters.count == replicas && !group.isChangingMembers
-            && (members.voters + members.learners).allSatisfy(self.context.catalog.isCurrent)
+            && (members.voters + members.learners).allSatisfy(self.context.catalog.isOnCurrentDisk)
             && group.peers.allSatisfy {
                 !$0.isDown && !$0.isRestoring && $0.match >= group.committed
             }
@@ -111,25 +111,25 @@ extension NodeReporter {
 
     /// Returns the partitions with readable streams of all tables that have had this name.
     public func streamedPartitions(ofAll table: String) -> [PartitionID] {
-        self.context.catalog.liveOrSealedTables(named: table).flatMap { self.context.catalog.partitionsWithWrites(of: $0.id) }
+        self.context.catalog.liveOrDeletedTables(named: table).flatMap { self.context.catalog.partitionsWithWrites(of: $0.id) }
             .map(\.id)
     }
 
     /// Whether no stream can have been trimmed, given the retention and the number of deleted
     /// tables.
     public var keepsAllStreams: Bool {
-        self.context.settings.shards.keptFor >= Self.longerThanRuns
-            && self.context.catalog.sealedTables.count < Catalog.sealedTablesMax
+        self.context.settings.shardLimits.keptFor >= Self.longerThanRuns
+            && self.context.catalog.deletedTables.count < Catalog.deletedTablesMax
     }
 
     private static let longerThanRuns: Nanoseconds = .seconds(3_600)
 
     public func triggerReports(now: Instant) -> [TriggerReport] {
-        self.triggers.reports(self.context.catalog, self.context.groups, self.context.turn.peers, now: now)
+        self.triggers.makeStatusReports(self.context.catalog, self.context.groups, self.context.turn.peers, now: now)
     }
 
     /// All triggers of this region, and in how many partitions each reads.
-    public var knownTriggers: [KnownTrigger] { self.triggers.knownTriggers(self.context.catalog) }
+    public var knownTriggers: [TriggerOverview] { self.triggers.listTriggers(in: self.context.catalog) }
 
-    public var triggerJournal: TriggerJournal { self.triggers.journal }
+    public var triggerJournal: TriggerInvocationLog { self.triggers.journal }
 }

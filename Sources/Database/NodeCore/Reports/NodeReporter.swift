@@ -37,9 +37,9 @@ let autoSplit: AutoSplitController
                 let lag = IndexLag(
                     table: table.name,
                     index: index.name,
-                    histogram: meter?.lags.window(seconds: seconds, now: now) ?? Histogram(),
+                    histogram: meter?.lags.mergedHistogram(lastSeconds: seconds, now: now) ?? Histogram(),
                     backlogEntries: progress.reduce(0) { $0 + $1.backlogEntries },
-                    oldest: progress.compactMap(\.oldest).map(now.since).max() ?? 0,
+                    oldestBatchAge: progress.compactMap(\.oldest).map(now.since).max() ?? 0,
                     partitionsLed: progress.count,
                     partitions: sources.count
                 )
@@ -50,11 +50,11 @@ let autoSplit: AutoSplitController
     }
 
 /// Lists the oldest changes that the local leaders have not delivered yet.
-public func pendingChanges(_ filter: ChangeFilter, limit: Int, now: Instant) throws(StoreError) -> PendingList { try PendingChangeReader.pendingChanges(filter, limit: limit, now: now, self.context) }
+public func pendingChanges(_ filter: ChangeFilter, limit: Int, now: Instant) throws(StoreError) -> UndeliveredChangeList { try PendingChangeReader.pendingChanges(filter, limit: limit, now: now, self.context) }
 
     /// Returns the live or deleted table of this name that has a stream with this label.
     public func table(named name: String, withStream label: String) -> TableRecord? {
-        self.context.catalog.liveOrSealedTables(named: name).first { $0.stream(labeled: label) != nil }
+        self.context.catalog.liveOrDeletedTables(named: name).first { $0.stream(labeled: label) != nil }
     }
 }
 
@@ -66,7 +66,7 @@ public struct IndexLag: Sendable {
     /// Log entries not yet read for the index, over all partitions led here.
     public var backlogEntries: UInt64
     /// The age of the oldest batch in flight, since its commit.
-    public var oldest: Nanoseconds
+    public var oldestBatchAge: Nanoseconds
     /// The number of table partitions that the backlog covers, out of `partitions`.
     public var partitionsLed: Int
     public var partitions: Int

@@ -43,7 +43,7 @@ public struct NodeStatus: Sendable {
         /// The table's regions, including a witness.
         public var replicas: [RegionID]
         /// The regions for which a change to the table's replicas is waiting.
-        public var awaited: [RegionID]
+        public var awaitedRegions: [RegionID]
         /// The time left to restore a revoked replication permission, or nil if it is not revoked.
         public var timeLeft: Nanoseconds?
         /// Whether this is a current or former MRSC replica whose permission is revoked.
@@ -55,8 +55,8 @@ public struct NodeStatus: Sendable {
     public var isReady: Bool
     public var catalogLeader: NodeID?
     public var catalogTerm: UInt64
-    public var paused: [RegionID]
-    public var pausedTables: [TablePause]
+    public var pausedRegions: [RegionID]
+    public var pausedTables: [TableReplicationPause]
     public var peers: [Peer]
     /// The number of local replicas, excluding those of sealed tables.
     public var groups: Int
@@ -93,9 +93,9 @@ extension NodeReporter {
             isReady: self.context.isReady,
             catalogLeader: self.context.catalogLeader,
             catalogTerm: self.context.groups[.catalog]?.term.value ?? 0,
-            paused: self.context.turn.peers.pausedRegions,
+            pausedRegions: self.context.turn.peers.pausedRegions,
             pausedTables: self.context.turn.peers.pausedTables,
-            peers: self.context.turn.peers.liveness.peers.filter { self.context.outbox.isMember($0.node) }.map {
+            peers: self.context.turn.peers.liveness.peers.filter { self.context.outbox.isClusterMember($0.node) }.map {
                 .init(node: $0.node, isConnected: $0.isConnected, silence: now.since($0.lastContact))
             },
             groups: groups,
@@ -106,11 +106,11 @@ extension NodeReporter {
                     name: table.name,
                     status: description.keyStatus ?? "\(description.status)".uppercased(),
                     replicas: table.global?.replicas.map(\.region) ?? [self.context.settings.region],
-                    awaited: self.blockingRegions(of: table),
-                    timeLeft: table.denialTimeLeft(
+                    awaitedRegions: self.blockingRegions(of: table),
+                    timeLeft: table.timeUntilPermanentDenial(
                         in: self.context.settings.region,
                         at: self.context.turn.clocks.unskewed,
-                        self.context.settings.time
+                        scale: self.context.settings.timeScale
                     ),
                     isInaccessible: table.isInaccessible(in: self.context.settings.region),
                     partitions: self.context.catalog.partitions(of: table.id).map { self.status(of: $0.id) }
@@ -156,7 +156,7 @@ extension NodeReporter {
     private var latestTimestamp: UInt64 {
         var greatest = self.context.settings.usesHybridClock ? self.context.turn.clocks.hybrid.last : 0
         for group in self.context.groups.partitions {
-            greatest = max(greatest, group?.partition.newest.time ?? 0)
+            greatest = max(greatest, group?.partition.newestTimestamp.time ?? 0)
         }
         return greatest
     }

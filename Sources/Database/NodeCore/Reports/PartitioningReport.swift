@@ -22,14 +22,14 @@ public struct PartitioningReport: Sendable {
         public var items: UInt64
         public var bytes: UInt64
         /// The split point that halves the bytes, if a scan has found it.
-        public var middle: SplitPoint?
+        public var midpoint: SplitPoint?
         public var hasShards: Bool
         public var hasConflicts: Bool
     }
 
     public var table: String
     public var index: String?
-    public var notation: KeyNotation
+    public var notation: KeyTextCodec
     public var initialCount: Int
     public var serving: [PlacedPartition]
     public var inFlight: [Repartition]
@@ -51,16 +51,16 @@ extension NodeReporter {
     }
 
     /// The length of the last load period, or nil during the first.
-    public var loadPeriod: Nanoseconds? { self.context.admission.loadMeters.last?.span }
+    public var loadPeriod: Nanoseconds? { self.context.admission.loadMeters.lastPeriod?.span }
 
     /// Returns a hot partition's state, which only the catalog leader knows.
     public func hotPartition(_ partition: PartitionID) -> SplitPolicy.HotPartition? {
-        self.autoSplit.policy.hot[partition]
+        self.autoSplit.policy.hotPartitions[partition]
     }
 
     /// Returns the reason why the local catalog would reject a split or merge.
     public func rejection(of reshaping: RepartitionPlan) -> RepartitionRejection? {
-        self.context.catalog.rejection(of: reshaping)
+        self.context.catalog.repartitionRejection(for: reshaping)
     }
 
     private func partitioningReport(of table: TableRecord, index: IndexRecord?, now: Instant) -> PartitioningReport
@@ -69,7 +69,7 @@ extension NodeReporter {
         return PartitioningReport(
             table: table.name,
             index: index?.name,
-            notation: KeyNotation(table.schema, index: index?.definition),
+            notation: KeyTextCodec(table.schema, index: index?.definition),
             initialCount: table.partitionCount,
             serving: self.context.catalog.partitions(of: home),
             inFlight: lineage.inFlight.filter { $0.table == home },
@@ -81,7 +81,7 @@ extension NodeReporter {
                     PartitioningReport.Replica(
                         partition: group.id,
                         leaderState: self.leaderState(of: group, now: now),
-                        meter: self.context.admission.loadMeters.last?.meters[group.id]
+                        meter: self.context.admission.loadMeters.lastPeriod?.meters[group.id]
                     )
                 }
         )
@@ -94,9 +94,9 @@ extension NodeReporter {
             term: group.term.value,
             items: partition.itemCount,
             bytes: partition.sizeBytes,
-            middle: self.autoSplit.sizeScanner.middle(of: group.id, bytes: partition.sizeBytes),
+            midpoint: self.autoSplit.sizeScanner.midpoint(of: group.id, bytes: partition.sizeBytes),
             hasShards: !group.shards.isEmpty,
-            hasConflicts: partition.ledger.entries > 0
+            hasConflicts: partition.conflictCounts.entries > 0
         )
     }
 }

@@ -11,7 +11,7 @@ public import RaftGroups
 
 /// A read-only view of the replicas on a node.
 public struct ReplicaInspector {
-let groups: GroupTable
+let groups: RaftReplicaRegistry
 
     /// Describes a local leader's progress for each of its indexes.
     public func indexProgressDescriptions(slot: Int) -> [String] {
@@ -33,14 +33,14 @@ let groups: GroupTable
     }
 
     /// Returns a partition's local stream records, or nil if it has no stream.
-    public func streamedChanges(_ partition: PartitionID) throws(StreamReadError) -> StreamedChanges? {
+    public func streamedChanges(_ partition: PartitionID) throws(StreamReadError) -> ReplicaStreamRecords? {
         guard let group = self.groups[partition: partition], let first = group.shards.first,
-            let records = try group.streamedRecords()
+            let records = try group.readAllStreamRecords()
         else { return nil }
-        return StreamedChanges(
+        return ReplicaStreamRecords(
             records: records.map { record in
                 var numbered = record
-                numbered.position = StreamPosition(number: first.sequence(of: record.position))
+                numbered.position = StreamPosition(number: first.sequenceNumber(of: record.position))
                 return numbered
             },
             isComplete: first.isFirst,
@@ -48,8 +48,8 @@ let groups: GroupTable
         )
     }
 
-    public func groupView(at slot: Int) -> GroupView? {
-        self.groups.slots[slot].map(GroupView.init)
+    public func groupView(at slot: Int) -> RaftReplicaView? {
+        self.groups.slots[slot].map(RaftReplicaView.init)
     }
 
     /// The term of a log entry, or nil when the log does not show it.

@@ -5,16 +5,16 @@ import RaftGroups
 
 /// Checks the invariants of one replica.
 enum ReplicaInvariants {
-    static func checkStoredState(_ group: GroupReplica?, _ broken: inout InvariantViolations, _ context: NodeContext) {
+    static func checkStoredState(_ group: RaftGroupReplica?, _ broken: inout InvariantViolations, _ context: NodeContext) {
         guard let group else { return }
-        broken.add(group.checkStored(context.turn), of: "group \(group.id.number)")
+        broken.append(contentsOf: group.checkStoredInvariants(context.turn), context: "group \(group.id.number)")
     }
 
-    static func check(_ group: GroupReplica, _ broken: inout InvariantViolations, _ context: NodeContext) {
+    static func check(_ group: RaftGroupReplica, _ broken: inout InvariantViolations, _ context: NodeContext) {
         var found = group.checkInvariants(context.turn)
-        if let identity = context.identity, !group.replica.sharesDisk(with: identity) {
+        if let identity = context.identity, !group.replica.isSameNodeIncarnation(as: identity) {
             found.append("a replica of another incarnation")
         }
-        broken.add(found, of: "group \(group.id.number)")
+        broken.append(contentsOf: found, context: "group \(group.id.number)")
     }
 }

@@ -20,8 +20,8 @@ public struct ReplicationProgressReport: Equatable, Sendable {
         public var partitions: [PlacedPartition]
         public var retired: [RetiredPartition]
         /// The table's replicas, including this region's; empty for a single-region table.
-        public var replicas: [GlobalState.Replica]
-        public var strong: StrongRegions?
+        public var replicas: [GlobalTableState.Replica]
+        public var strong: MRSCRegions?
         /// Whether this MRSC replica was lost because it lacked permission for too long.
         public var isLost: Bool
     }
@@ -42,14 +42,14 @@ public struct ReplicationProgressReport: Equatable, Sendable {
     public struct LeaderState: Equatable, Sendable {
         /// The Raft term, which decides between two replicas that both claim to lead.
         public var term: UInt64
-        public var links: [Link]
+        public var links: [OutboundLink]
         /// The number of conflicts resolved; `conflictsKept` of them are still on record.
         public var conflicts: UInt64
         public var conflictsKept: UInt64
     }
 
     /// The replication link from a partition to one other region.
-    public struct Link: Equatable, Sendable {
+    public struct OutboundLink: Equatable, Sendable {
         public var destination: RegionID
         /// The last change that the region has acknowledged.
         public var acknowledged: UInt64
@@ -62,28 +62,28 @@ public struct ReplicationProgressReport: Equatable, Sendable {
     }
 
     /// The changes received from another region since this node started.
-    public struct Arrivals: Equatable, Sendable {
+    public struct InboundChangeStats: Equatable, Sendable {
         public var source: RegionID
         public var count: UInt64
         /// The maximum lag during the last second, or nil if nothing arrived.
-        public var longest: Nanoseconds?
+        public var maxLag: Nanoseconds?
     }
 
     public struct FinishedRepartition: Equatable, Sendable {
         public var repartition: Repartition
         public var table: String
         public var index: String?
-        public var notation: KeyNotation
+        public var notation: KeyTextCodec
     }
 
     /// The number of repartitions reported, which is more than can finish between two polls.
-    static let repartitionsMax = 2 * Lineage.inFlightMax
+    static let repartitionsMax = 2 * PartitionLineage.inFlightMax
 
     /// Whether the node serves, as its region's catalog has a leader.
     public var isReady: Bool
     /// The number of partitions that the node leads.
     public var leading: Int
-    public var arrivals: [Arrivals]
+    public var arrivals: [InboundChangeStats]
     /// The catalog version, which shows which of a region's reports has the newest tables.
     public var catalogVersion: UInt64
     public var tables: [Table]
@@ -102,7 +102,7 @@ extension NodeReporter {
                 return group.isActiveLeader(self.context.turn.peers, now: now)
             },
             arrivals: self.context.turn.inboundLag.recent.map { source, arrivals in
-                .init(source: source, count: arrivals.count, longest: arrivals.maxLag(now: now))
+                .init(source: source, count: arrivals.count, maxLag: arrivals.maxLag(now: now))
             },
             catalogVersion: self.context.catalog.version,
             tables: self.context.catalog.visibleTables.map { table in
@@ -122,7 +122,7 @@ extension NodeReporter {
                 // Skip replicas that are installing a snapshot or being filled by their parent.
                 guard let group, !group.isInstalling,
                     group.partition.stage != .inheriting,
-                    group.partition.descriptor.isGlobal || group.partition.ledger.entries > 0
+                    group.partition.descriptor.isGlobal || group.partition.conflictCounts.entries > 0
                 else { return nil }
                 let partition = group.partition
                 // An isolated leader does not know its successor's backlog.
@@ -132,7 +132,7 @@ extension NodeReporter {
                     changes: partition.totals.changes,
                     isClosed: partition.stage == .closed,
                     inbound: partition.inbound.entries,
-                    leaderState: leads ? Self.leaderProgress(of: group, partition.ledger) : nil
+                    leaderState: leads ? Self.leaderProgress(of: group, partition.conflictCounts) : nil
                 )
             },
             repartitions: self.context.catalog.lineage.history.suffix(ReplicationProgressReport.repartitionsMax)
@@ -141,13 +141,13 @@ extension NodeReporter {
     }
 
     private func finishedRepartition(_ repartition: Repartition) -> ReplicationProgressReport.FinishedRepartition? {
-        let index = self.context.catalog.index(repartition.table)
+        let index = self.context.catalog.findGlobalIndex(repartition.table)
         guard let table = index?.table ?? self.context.catalog.table(repartition.table) else { return nil }
         return .init(
             repartition: repartition,
             table: table.name,
             index: index?.index.name,
-            notation: KeyNotation(table.schema, index: index?.index.definition)
+            notation: KeyTextCodec(table.schema, index: index?.index.definition)
         )
     }
 

@@ -56,15 +56,15 @@ public struct RingStatus: Equatable, Sendable {
 
 extension NodeReporter {
     /// Every group of the region but the catalog's own.
-    public var placedGroups: [PlacedGroup] {
-        self.context.catalog.placed.map {
-            PlacedGroup(token: $0.token, nodes: $0.partition.replicas.map(\.node))
+    public var placedGroups: [RaftGroupPlacement] {
+        self.context.catalog.placedPartitions.map {
+            RaftGroupPlacement(token: $0.token, nodes: $0.partition.replicas.map(\.node))
         }
     }
 
     public func ringStatus(now: Instant) -> RingStatus {
         let nodeList = self.context.catalog.nodeList
-        let lacking = (nodeList.isBalanced ? [] : self.context.catalog.misplaced).flatMap { partition, wanted in
+        let lacking = (nodeList.isBalanced ? [] : self.context.catalog.misplacedPartitions).flatMap { partition, wanted in
             wanted.filter { !partition.isReplicated(on: $0) }
         }
         var awaited = Set(lacking + nodeList.entries.filter { $0.phase == .joining }.map(\.node))
@@ -78,17 +78,17 @@ extension NodeReporter {
             catalogVersion: self.context.catalog.version,
             leadsCatalog: self.context.leadsCatalog(now: now),
             members: self.ringMembers(voters: voters),
-            movesDone: self.context.catalog.moves.done,
-            movesUndone: self.context.catalog.moves.undone,
+            movesDone: self.context.catalog.moves.completedCount,
+            movesUndone: self.context.catalog.moves.abandonedCount,
             inFlight: self.context.catalog.moves.inFlight.flatMap { self.replicaMoves(of: $0) },
             movesLeft: lacking.count,
             isBalanced: nodeList.isBalanced,
             waitsFor: self.context.turn.peers.liveness.unresponsiveNodes(for: NodeTiming.failureTimeout, now: now)
                 .filter(awaited.contains),
-            bytesSent: self.rebalancer.traffic.bytesSent,
-            bytesReceived: self.rebalancer.traffic.bytesReceived,
+            bytesSent: self.rebalancer.throttle.bytesSent,
+            bytesReceived: self.rebalancer.throttle.bytesReceived,
             leads: hosted.count {
-                self.context.catalog.map.serves($0.id) && $0.hasLeaderLease(self.context.turn.peers, now: now)
+                self.context.catalog.map.isServing($0.id) && $0.hasLeaderLease(self.context.turn.peers, now: now)
             },
             leadsForOthers: hosted.count { group in
                 group.isLeader && self.context.catalog.placement(of: group.id)?.preferredLeader != group.replica
@@ -101,7 +101,7 @@ extension NodeReporter {
     private func ringMembers(voters: [NodeID]) -> [RingStatus.Member] {
         var replicas: [NodeID: Int] = [:]
         var preferred: [NodeID: Int] = [:]
-        for (partition, _) in self.context.catalog.placed {
+        for (partition, _) in self.context.catalog.placedPartitions {
             for replica in partition.replicas { replicas[replica.node, default: 0] += 1 }
         }
         for partition in self.context.catalog.tableAndIndexIDs.flatMap(self.context.catalog.partitions(of:)) {
@@ -118,7 +118,7 @@ extension NodeReporter {
         }
     }
 
-    private func replicaMoves(of move: Move) -> [RingStatus.Move] {
+    private func replicaMoves(of move: PartitionMove) -> [RingStatus.Move] {
         let holders = self.context.catalog.placement(of: move.partition).map(self.context.catalog.allReplicas) ?? []
         let going = holders.filter { !move.target.contains($0) }.map(\.node)
         let coming = move.arriving.map(\.node)

@@ -7,7 +7,7 @@ import RaftGroups
 
 /// The state of a stream in the partitions that this node leads.
 public struct StreamReport: Sendable {
-    public struct Part: Sendable {
+    public struct PartitionState: Sendable {
         public var partition: PartitionID
         public var range: KeyRange
         /// Whether the partition was split or merged; it keeps its shards but opens no new ones.
@@ -15,7 +15,7 @@ public struct StreamReport: Sendable {
         /// Whether the oldest shard continues a shard of the parent partition.
         public var followsParent: Bool
         /// The log index at which the open shard starts.
-        public var open: UInt64?
+        public var openShardStart: UInt64?
         /// The creation time of the oldest retained shard, or nil if none is left.
         public var keptSince: WallTime?
         public var bytes: UInt64
@@ -34,14 +34,14 @@ public struct StreamReport: Sendable {
     /// The number of serving partitions.
     public var partitionCount: Int
     public var retiredCount: Int
-    public var parts: [Part]
+    public var parts: [PartitionState]
 }
 
 extension NodeReporter {
     /// Returns a report for each readable stream, from this node's state only.
     public func streamReports(now: Instant) -> [StreamReport] {
-        (self.context.catalog.sealedTables + self.context.catalog.tables).flatMap { table in
-            table.streams(at: self.context.turn.wall, keptFor: self.context.settings.shards.keptFor).map { stream in
+        (self.context.catalog.deletedTables + self.context.catalog.tables).flatMap { table in
+            table.readableStreams(at: self.context.turn.wall, retention: self.context.settings.shardLimits.keptFor).map { stream in
                 StreamReport(
                     table: table.name,
                     isSealed: self.context.catalog.table(table.id) == nil,
@@ -61,27 +61,27 @@ extension NodeReporter {
         of stream: StreamID,
         _ id: PartitionID,
         now: Instant
-    ) -> StreamReport.Part? {
+    ) -> StreamReport.PartitionState? {
         guard let group = self.context.groups[partition: id], group.hasLeaderLease(self.context.turn.peers, now: now)
         else { return nil }
         let partition = group.partition
         let shards = partition.streams.all
         let own = shards.filter { $0.stream == stream }
-        let keptFor = self.context.settings.shards.keptFor
+        let keptFor = self.context.settings.shardLimits.keptFor
         let isShortened = partition.streams.shortenedAt.map {
             self.context.turn.wall.nanoseconds - min(self.context.turn.wall.nanoseconds, $0.nanoseconds) < keptFor
         }
-        return StreamReport.Part(
+        return StreamReport.PartitionState(
             partition: id,
             range: partition.range,
             isClosed: partition.stage == .closed,
             followsParent: own.first?.subShards[0].parentPartition != nil,
-            open: own.last.flatMap { $0.end == nil ? $0.start : nil },
+            openShardStart: own.last.flatMap { $0.end == nil ? $0.start : nil },
             keptSince: own.first?.openedAt,
             bytes: partition.shardBytes(of: stream),
             // A closed partition no longer grows, and leaves its remaining budget to others.
             bytesMax: partition.stage == .closed
-                ? partition.shardBytes(of: stream) : self.context.turn.settings.shards.bytesMax,
+                ? partition.shardBytes(of: stream) : self.context.turn.settings.shardLimits.bytesMax,
             // Trimming affects only the oldest retained stream and streams with no shards left.
             wasTrimmedEarly: isShortened == true && (own.isEmpty || shards.first?.stream == stream)
         )

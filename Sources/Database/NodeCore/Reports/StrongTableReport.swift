@@ -7,7 +7,7 @@ import RaftGroups
 
 /// The state of an MRSC table for which this region is a replica or the witness.
 public struct StrongTableReport: Equatable, Sendable {
-    public enum Log: Equatable, Sendable {
+    public enum SharedLogState: Equatable, Sendable {
         case shared(VoterStatus)
         /// The shared log has ended, and the partition serves without other regions.
         case over
@@ -21,13 +21,13 @@ public struct StrongTableReport: Equatable, Sendable {
     /// Voters that are being deleted.
     public var leaving: [RegionID]
     /// The log of each partition, or nil where the region's voter runs on another node.
-    public var logs: [Log?]
+    public var logs: [SharedLogState?]
 
     init?(
         _ table: TableRecord,
         _ catalog: Catalog,
-        _ groups: GroupTable,
-        _ peers: Peers,
+        _ groups: RaftReplicaRegistry,
+        _ peers: ClusterPeers,
         now: Instant
     ) {
         guard let global = table.global, let strong = global.strong else { return nil }
@@ -40,7 +40,7 @@ public struct StrongTableReport: Equatable, Sendable {
             groups[partition: $0.id]?.voterStatus(now: now) != nil
                 && groups[partition: $0.id]?.acceptsSubmissions == false
         }
-        let isDissolved = global.isSoleSurvivor(catalog.region)
+        let isDissolved = global.isOnlyRemainingReplica(catalog.region)
         self.leaving = strong.voters.filter {
             global[$0]?.status == .deleting || $0 == catalog.region && isEnded && !isDissolved
         }
@@ -49,7 +49,7 @@ public struct StrongTableReport: Equatable, Sendable {
                 return nil
             }
             if !group.isStrong, isDissolved { return .over }
-            return group.voterStatus(now: now).map(Log.shared)
+            return group.voterStatus(now: now).map(SharedLogState.shared)
         }
     }
 }

@@ -7,24 +7,24 @@ import Primitives
 
 /// Executes a BatchGetItem across tables and partitions.
 struct BatchGetCoordinator {
-    struct Part {
+    struct PartitionBatch {
         var table: Int
         var tableID: TableID
         var partition: PartitionID
         /// Positions among the table's keys.
         var positions: [Int]
         var keys: [[UInt8]]
-        var state = PartState.stalled
+        var state = SubrequestState.stalled
         /// The number of leading keys that have been read.
         var readCount = 0
     }
 
-    let origin: Origin
+    let origin: OperationOrigin
     let request: BatchGetItemRequest
     var plans: [BatchGetPlan]
     /// The deadline for finding a replica for each part.
     let deadline: Instant
-    var parts: [Part]
+    var parts: [PartitionBatch]
     /// Packed items by table and position.
     var found: [[[UInt8]?]]
     /// The size of the items found, as DynamoDB counts it.
@@ -34,10 +34,10 @@ struct BatchGetCoordinator {
     /// Whether one of the partitions was split or merged since the request started.
     var isOutdated = false
     /// Why a part had no capacity.
-    var throttle: Throttle?
+    var throttle: ThrottlingReason?
 
-    mutating func nextWork(_ catalog: Catalog, now: Instant) -> [Coordinator.Work] {
-        var work: [Coordinator.Work] = []
+    mutating func nextSubrequests(_ catalog: Catalog, now: Instant) -> [RequestCoordinator.Subrequest] {
+        var work: [RequestCoordinator.Subrequest] = []
         for index in self.parts.indices where self.parts[index].state == .stalled {
             let part = self.parts[index]
             guard !catalog.isReplacedByChildren(part.partition, in: part.tableID) else {
@@ -58,11 +58,11 @@ struct BatchGetCoordinator {
         return work
     }
 
-    mutating func handleResult(_ result: WorkResult, of index: Int) -> Bool {
+    mutating func handleResult(_ result: PartitionWorkResult, ofPart index: Int) -> Bool {
         self.parts[index].state = .done
         switch result {
         case .items(let images):
-            self.addItems(images, of: index)
+            self.recordItems(images, ofPart: index)
             // A partition returns one megabyte at a time; continue until the response is full.
             let isComplete = self.parts[index].readCount == self.parts[index].positions.count
             if !isComplete, !images.isEmpty, self.bytes < NodeLimits.batchBytes {
@@ -80,7 +80,7 @@ struct BatchGetCoordinator {
         }
     }
 
-    private mutating func addItems(_ images: [[UInt8]?], of index: Int) {
+    private mutating func recordItems(_ images: [[UInt8]?], ofPart index: Int) {
         let part = self.parts[index]
         for (position, image) in zip(part.positions.dropFirst(part.readCount), images) {
             self.found[part.table][position] = image
@@ -118,7 +118,7 @@ struct BatchGetCoordinator {
                 let size = found?.size ?? 0
                 let shown = found.map { self.plans[index].projection?.apply(to: $0) ?? $0 }
                 guard !unread.contains(position), bytes + size <= NodeLimits.batchBytes,
-                    text.admit(shown)
+                    text.reserveSpace(for: shown)
                 else {
                     left.append(share.keys[position])
                     continue
@@ -136,7 +136,7 @@ struct BatchGetCoordinator {
                 rest.keys = left
                 unprocessed.append(rest)
             }
-            if let capacity = Capacity.consumed(
+            if let capacity = Capacity.consumedIfRequested(
                 self.request.returnConsumedCapacity,
                 table: share.table,
                 halfUnits: halfUnits

@@ -26,7 +26,7 @@ struct BatchWriteCoordinator {
         case unknown
     }
 
-    struct Part {
+    struct PartitionBatch {
         var table: Int
         var tableID: TableID
         var partition: PartitionID
@@ -40,23 +40,23 @@ struct BatchWriteCoordinator {
         fileprivate(set) var costs: [WriteCost] = []
     }
 
-    let origin: Origin
+    let origin: OperationOrigin
     let request: BatchWriteItemRequest
     /// The deadline for finding a leader for each part.
     let deadline: Instant
-    private(set) var parts: [Part]
+    private(set) var parts: [PartitionBatch]
     /// A part's permanent error, which the client receives once all parts have finished.
     private var rejection: ServiceError?
     /// Why a part had no capacity.
-    private var throttle: Throttle?
+    private var throttle: ThrottlingReason?
     /// Whether a leader accepted any part, or rejected it only because of a transaction.
     private var reachedLeader = false
     /// The part to send first, rotated so that a part without a leader cannot starve the others.
-    private var first = 0
+    private var firstPartToSend = 0
     /// One of its tables has ceased to serve since it began.
     private var hasLostTable = false
 
-    init(origin: Origin, request: BatchWriteItemRequest, deadline: Instant, parts: [Part]) {
+    init(origin: OperationOrigin, request: BatchWriteItemRequest, deadline: Instant, parts: [PartitionBatch]) {
         self.origin = origin
         self.request = request
         self.deadline = deadline
@@ -67,7 +67,7 @@ struct BatchWriteCoordinator {
 
     // MARK: Progress
 
-    mutating func markSent(_ part: Int) {
+    mutating func markSent(part: Int) {
         precondition(self.parts[part].progress == .unsent, "a part is with one leader at a time")
         self.parts[part].progress = .sent
     }
@@ -76,17 +76,17 @@ struct BatchWriteCoordinator {
     ///
     /// A large batch is sent in stages. Sent all at once, it would delay heartbeats on the same
     /// connections and trigger elections.
-    mutating func nextWork(_ catalog: Catalog, now: Instant) -> [Coordinator.Work] {
+    mutating func nextSubrequests(_ catalog: Catalog, now: Instant) -> [RequestCoordinator.Subrequest] {
         self.reassignToChildren(catalog)
-        var work: [Coordinator.Work] = []
+        var work: [RequestCoordinator.Subrequest] = []
         var bytes = self.parts.reduce(0) { $0 + ($1.progress == .sent ? $1.bytes : 0) }
         var held: Int?
-        defer { self.first = held ?? self.first }
+        defer { self.firstPartToSend = held ?? self.firstPartToSend }
         for offset in self.parts.indices {
-            let index = (self.first + offset) % self.parts.count
+            let index = (self.firstPartToSend + offset) % self.parts.count
             let part = self.parts[index]
             guard part.progress == .unsent else { continue }
-            let serves = catalog.serves(part.tableID)
+            let serves = catalog.isTableServing(part.tableID)
             if !serves { self.hasLostTable = true }
             guard self.deadline > now, serves,
                 let partition = catalog.map.partition(part.partition)
@@ -118,7 +118,7 @@ struct BatchWriteCoordinator {
             guard catalog.isReplacedByChildren(part.partition, in: part.tableID) else { continue }
             var blank = part
             (blank.positions, blank.writes) = ([], [])
-            var children: [Part] = []
+            var children: [PartitionBatch] = []
             for (position, write) in zip(part.positions, part.writes) {
                 blank.partition = catalog.map.partition(of: part.tableID, holding: write.key)!.id
                 let slot = children.firstIndex { $0.partition == blank.partition } ?? children.count
@@ -132,7 +132,7 @@ struct BatchWriteCoordinator {
     }
 
     /// Records the result of a part that was sent.
-    mutating func handleResult(_ result: WorkResult, of part: Int, _ bug: Bug? = nil) {
+    mutating func handleResult(_ result: PartitionWorkResult, ofPart part: Int, _ bug: InjectedBug? = nil) {
         precondition(self.parts[part].progress == .sent, "an answer that nobody waits for")
         switch result {
         case .written(let count, let costs):
@@ -196,37 +196,37 @@ struct BatchWriteCoordinator {
                 self.request.returnConsumedCapacity,
                 table: share.table,
                 halfUnits: 2 * costs.reduce(0) { $0 + $1.units },
-                IndexUnits.summed(costs.flatMap(\.indexes))
+                IndexWriteUnits.sumByIndex(costs.flatMap(\.indexes))
             ) {
                 response.consumed.append(capacity)
             }
-            let sizes = self.request.returnsCollectionSizes ? self.sizes(of: own, share) : []
+            let sizes = self.request.returnsCollectionSizes ? self.collectionSizes(of: own, in: share) : []
             if !sizes.isEmpty {
-                response.collections.append(TableCollections(table: share.table, sizes: sizes))
+                response.collections.append(TableItemCollectionSizes(table: share.table, sizes: sizes))
             }
         }
         return response
     }
 
     /// The sizes of the item collections that were written, each as its last write left it.
-    private func sizes(of parts: [Part], _ share: BatchWriteTable) -> [ItemCollectionSize] {
+    private func collectionSizes(of parts: [PartitionBatch], in share: BatchWriteTable) -> [ItemCollectionSize] {
         var sizes: [ItemCollectionSize] = []
         for part in parts {
             for (position, cost) in zip(part.positions, part.costs) {
-                guard let bytes = cost.collection else { continue }
+                guard let bytes = cost.collectionBytes else { continue }
                 let item =
                     switch share.writes[position] {
                     case .put(let item): item
                     case .delete(let key): key
                     }
-                sizes.setSize(bytes, of: item.projected([part.partitionKey]))
+                sizes.setCollectionSize(bytes, of: item.projected([part.partitionKey]))
             }
         }
         return sizes
     }
 }
 
-extension BatchWriteCoordinator.Part {
+extension BatchWriteCoordinator.PartitionBatch {
     fileprivate var bytes: Int { self.writes.reduce(0) { $0 + ($1.image?.count ?? 0) } }
 
     /// The positions of the writes that were never proposed.
@@ -238,7 +238,7 @@ extension BatchWriteCoordinator.Part {
 
 extension [ItemCollectionSize] {
     /// Adds or replaces the size of an item collection.
-    mutating func setSize(_ bytes: UInt64, of partitionKey: Item) {
+    mutating func setCollectionSize(_ bytes: UInt64, of partitionKey: Item) {
         let size = ItemCollectionSize(key: partitionKey, bytes: bytes)
         if let known = self.firstIndex(where: { $0.key == partitionKey }) {
             self[known] = size
@@ -248,10 +248,10 @@ extension [ItemCollectionSize] {
     }
 }
 
-extension IndexUnits {
+extension IndexWriteUnits {
     /// One entry for each index, in the order in which they occur first.
-    static func summed(_ all: [IndexUnits]) -> [IndexUnits] {
-        var sums: [IndexUnits] = []
+    static func sumByIndex(_ all: [IndexWriteUnits]) -> [IndexWriteUnits] {
+        var sums: [IndexWriteUnits] = []
         for units in all {
             if let known = sums.firstIndex(where: { $0.index == units.index }) {
                 sums[known].units += units.units

@@ -8,10 +8,10 @@ extension Capacity {
         _ mode: ReturnConsumedCapacity,
         table: String,
         halfUnits: Int,
-        _ indexes: [IndexUnits]
+        _ indexes: [IndexWriteUnits]
     ) -> ConsumedCapacity? {
         let all = indexes.reduce(halfUnits) { $0 + 2 * $1.units }
-        guard var consumed = self.consumed(mode, table: table, halfUnits: all) else { return nil }
+        guard var consumed = self.consumedIfRequested(mode, table: table, halfUnits: all) else { return nil }
         guard mode == .indexes, !indexes.isEmpty else { return consumed }
         consumed.tableHalfUnits = halfUnits
         for index in indexes {
@@ -35,7 +35,7 @@ extension Capacity {
 
     /// Returns the capacity that a page consumed, including the base items fetched for a local
     /// index.
-    static func consumed(
+    static func consumedByPage(
         _ mode: ReturnConsumedCapacity,
         table: String,
         _ view: ReadTarget,
@@ -45,14 +45,14 @@ extension Capacity {
     ) -> ConsumedCapacity? {
         let halfUnits = self.readHalfUnits(bytes: bytes, isConsistent: isConsistent)
         guard let index = view.index?.definition else {
-            return self.consumed(mode, table: table, halfUnits: halfUnits)
+            return self.consumedIfRequested(mode, table: table, halfUnits: halfUnits)
         }
         let all = self.readHalfUnits(
             bytes: bytes,
             fetchedBlocks: fetchedBlocks,
             isConsistent: isConsistent
         )
-        guard var consumed = self.consumed(mode, table: table, halfUnits: all) else { return nil }
+        guard var consumed = self.consumedIfRequested(mode, table: table, halfUnits: all) else { return nil }
         guard mode == .indexes else { return consumed }
         consumed.tableHalfUnits = all - halfUnits
         let own = IndexCapacity(index: index.name, halfUnits: halfUnits)

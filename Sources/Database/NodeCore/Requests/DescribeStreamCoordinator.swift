@@ -7,16 +7,16 @@ import RaftGroups
 
 /// Executes DescribeStream by collecting the shards of each partition.
 struct DescribeStreamCoordinator {
-    private struct Part {
+    private struct PartitionShards {
         var partition: PartitionID
-        var state = PartState.stalled
+        var state = SubrequestState.stalled
         var shards: [StreamShard] = []
         /// Whether the partition is not retired, and so has an open shard while the stream is
         /// enabled.
         var isOpen = false
     }
 
-    let origin: Origin
+    let origin: OperationOrigin
     /// The response without its shards.
     private let details: StreamDetails
     private let isCurrent: Bool
@@ -26,11 +26,11 @@ struct DescribeStreamCoordinator {
     private let parent: ShardName?
     private let limit: Int
     private let deadline: Instant
-    private var parts: [Part]
+    private var parts: [PartitionShards]
     private var hasTimedOut = false
 
     init(
-        _ origin: Origin,
+        _ origin: OperationOrigin,
         _ details: StreamDetails,
         isCurrent: Bool,
         after: ShardName?,
@@ -46,33 +46,33 @@ struct DescribeStreamCoordinator {
         self.parent = parent
         self.limit = limit
         self.deadline = deadline
-        self.parts = partitions.map { Part(partition: $0) }
+        self.parts = partitions.map { PartitionShards(partition: $0) }
     }
 
     var isStalled: Bool { self.parts.contains { $0.state == .stalled } }
 
-    mutating func nextWork(_ catalog: Catalog, now: Instant) -> [Coordinator.Work] {
+    mutating func nextSubrequests(_ catalog: Catalog, now: Instant) -> [RequestCoordinator.Subrequest] {
         guard self.deadline > now else {
             if self.isStalled { self.hasTimedOut = true }
             return []
         }
-        var work: [Coordinator.Work] = []
+        var work: [RequestCoordinator.Subrequest] = []
         for index in self.parts.indices where self.parts[index].state == .stalled {
             guard let partition = catalog.placement(of: self.parts[index].partition) else {
                 // The partition was removed, along with its shards.
                 self.parts[index].state = .done
                 continue
             }
-            self.parts[index].isOpen = catalog.lineage.retirement(of: partition.id) == nil
+            self.parts[index].isOpen = catalog.lineage.retiredPartition(partition.id) == nil
             work.append(.init(index, partition, .shards, until: self.deadline))
         }
         return work
     }
 
-    mutating func markSent(_ part: Int) { self.parts[part].state = .waiting }
+    mutating func markSent(part: Int) { self.parts[part].state = .waiting }
 
     /// Records a partition's result, and returns whether more can be requested at once.
-    mutating func handleResult(_ result: WorkResult, of part: Int) -> Bool {
+    mutating func handleResult(_ result: PartitionWorkResult, ofPart part: Int) -> Bool {
         guard case .shards(let shards) = result else {
             self.parts[part].state = .stalled
             return false
@@ -82,16 +82,16 @@ struct DescribeStreamCoordinator {
         return true
     }
 
-    private static func describeStrand(_ index: Int, of shard: StreamShard, _ partition: PartitionID)
+    private static func describeSubShard(_ index: Int, of shard: StreamShard, in partition: PartitionID)
         -> StreamDetails.Shard
     {
-        let strand = shard.subShards[index]
-        let former = strand.parentPartition ?? partition
+        let subShard = shard.subShards[index]
+        let former = subShard.parentPartition ?? partition
         return StreamDetails.Shard(
             name: ShardName(openedAt: shard.openedAt(subShard: index), partition: partition.number),
-            parent: strand.parent.map { ShardName(openedAt: $0, partition: former.number) },
-            first: shard.sequence(of: StreamPosition(entry: shard.start)),
-            last: shard.end.map { shard.sequence(of: StreamPosition(entry: $0)) }
+            parent: subShard.parent.map { ShardName(openedAt: $0, partition: former.number) },
+            first: shard.sequenceNumber(of: StreamPosition(entry: shard.start)),
+            last: shard.end.map { shard.sequenceNumber(of: StreamPosition(entry: $0)) }
         )
     }
 
@@ -105,7 +105,7 @@ struct DescribeStreamCoordinator {
         for part in self.parts {
             for shard in part.shards where shard.stream == id {
                 if shard.end == nil { openCount += 1 }
-                shards += shard.subShards.indices.map { Self.describeStrand($0, of: shard, part.partition) }
+                shards += shard.subShards.indices.map { Self.describeSubShard($0, of: shard, in: part.partition) }
             }
         }
         if self.isCurrent {

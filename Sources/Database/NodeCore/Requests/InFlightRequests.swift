@@ -5,61 +5,62 @@ import RaftGroups
 
 /// The unfinished requests of a node.
 ///
-/// Each request waits for exactly one thing: a leader (`parked`), the local catalog (`awaiting`),
-/// another change to its table (`changes`), another node (`calls`), its parts (`coordinators`), or
-/// a log entry (`pending`). Every wait is bounded. A request that was sent but got no response has
-/// an unknown outcome.
+/// Each request waits for exactly one thing: a leader (`parked`), the local catalog
+/// (`awaitingCatalog`), another change to its table (`changes`), another node (`calls`), its parts
+/// (`coordinators`), or a log entry (`pending`). Every wait is bounded. A request that was sent but
+/// got no response has an unknown outcome.
 struct InFlightRequests {
     /// An operation that waits for a node that can execute it.
-    struct Parked {
+    struct AwaitingLeader {
         var operation: Operation
-        var origin: Origin
+        var origin: OperationOrigin
         var deadline: Instant
     }
 
     /// An operation that waits for the local catalog to reach a version.
-    struct Awaiting {
+    struct AwaitingCatalog {
         var operation: Operation
-        var origin: Origin
+        var origin: OperationOrigin
         var version: UInt64
         var deadline: Instant
     }
 
     /// The parked operations, oldest first.
-    private(set) var parked: [Parked] = []
-    private(set) var awaiting: [Awaiting] = []
+    private(set) var parked: [AwaitingLeader] = []
+    private(set) var awaitingCatalog: [AwaitingCatalog] = []
     /// Requests to other nodes that await a response.
-    var calls: SlotTable<PeerCall>
+    var calls: SlotMap<PeerCall>
     /// Operations that span partitions.
-    var coordinators = SlotTable<Coordinator>()
+    var coordinators = SlotMap<RequestCoordinator>()
     /// The coordinators that are dispatching parts, and whether each needs another pass.
     var advancing: [UInt64: Bool] = [:]
     /// The running PartiQL requests.
     var statements = RunningStatements()
     /// Responses that wait for a log entry to be applied.
-    var pending = SlotTable<PendingResponse>()
+    var pending = SlotMap<PendingResponse>()
     /// The starts and ends of waits for log entries, if the host records them.
-    var waits: [WaitRecord] = []
+    var waits: [CommitWaitEvent] = []
     var changes = TableChangeQueue()
     
     /// Outcome counters for the transactions that involved this node.
     var transactions = TransactionCounts()
     
     var leaderHints = LeaderHints()
-    /// Set while an operation is routed whose fence this node's copy of the catalog has reached.
+    /// The catalog version that the leader confirmed, set while an operation that waited for it is
+    /// routed again.
     var fencedVersion: UInt64?
 
     /// Starts call IDs at `firstGeneration`, so that responses to an earlier process match no call.
-    init(firstGeneration: UInt32) { self.calls = SlotTable(firstGeneration: firstGeneration) }
+    init(firstGeneration: UInt32) { self.calls = SlotMap(firstGeneration: firstGeneration) }
 
     /// The requests here that count toward ``NodeLimits/requestsMax``.
-var count: Int { self.calls.count + self.parked.count + self.coordinators.count + self.awaiting.count + self.changes.waitingCount }
+var count: Int { self.calls.count + self.parked.count + self.coordinators.count + self.awaitingCatalog.count + self.changes.waitingCount }
 
 /// Whether any request is retried, or checked for its timeout, in each tick.
 var needsEveryTick: Bool { !self.parked.isEmpty || self.coordinators.count > 0 }
 
     /// Registers a request to another node and returns the call ID that the response will carry.
-    mutating func registerCall(
+    mutating func registerPeerCall(
         _ node: NodeID,
         _ kind: PeerCall.Kind,
         in partition: PartitionID? = nil,
@@ -68,30 +69,30 @@ var needsEveryTick: Bool { !self.parked.isEmpty || self.coordinators.count > 0 }
         self.calls.insert(PeerCall(kind: kind, node: node, deadline: deadline, partition: partition))
     }
 
-    mutating func park(_ operation: Operation, _ origin: Origin, until deadline: Instant) {
-        self.parked.append(Parked(operation: operation, origin: origin, deadline: deadline))
+    mutating func parkOperation(_ operation: Operation, from origin: OperationOrigin, until deadline: Instant) {
+        self.parked.append(AwaitingLeader(operation: operation, origin: origin, deadline: deadline))
     }
 
     /// Removes and returns all parked operations.
-    mutating func takeParked() -> [Parked] {
+    mutating func takeParkedOperations() -> [AwaitingLeader] {
         guard !self.parked.isEmpty else { return [] }
         defer { self.parked = [] }
         return self.parked
     }
 
-    mutating func hold(_ request: Awaiting) { self.awaiting.append(request) }
+    mutating func holdForCatalog(_ request: AwaitingCatalog) { self.awaitingCatalog.append(request) }
 
-    mutating func takeAwaiting() -> [Awaiting] {
-        guard !self.awaiting.isEmpty else { return [] }
-        defer { self.awaiting = [] }
-        return self.awaiting
+    mutating func takeAwaitingCatalog() -> [AwaitingCatalog] {
+        guard !self.awaitingCatalog.isEmpty else { return [] }
+        defer { self.awaitingCatalog = [] }
+        return self.awaitingCatalog
     }
 
     /// Drops all requests except those waiting for a log entry or a held response.
     ///
     /// - Returns: The origins of the dropped requests.
-    mutating func abandonAll() -> [Origin] {
-        var origins = self.takeParked().map(\.origin) + self.takeAwaiting().map(\.origin)
+    mutating func abandonAll() -> [OperationOrigin] {
+        var origins = self.takeParkedOperations().map(\.origin) + self.takeAwaitingCatalog().map(\.origin)
         origins += self.changes.abandonAll().map(\.origin)
         for id in self.calls.ids(where: { _ in true }) {
             switch self.calls.remove(id)?.kind {
@@ -108,9 +109,9 @@ var needsEveryTick: Bool { !self.parked.isEmpty || self.coordinators.count > 0 }
 
     func checkInvariants() -> [String] {
         var broken = InvariantViolations()
-        broken.add(self.calls.checkInvariants(), of: "calls")
-        broken.add(self.coordinators.checkInvariants(), of: "coordinators")
-        broken.add(self.pending.checkInvariants(), of: "pending")
+        broken.append(contentsOf: self.calls.checkInvariants(), context: "calls")
+        broken.append(contentsOf: self.coordinators.checkInvariants(), context: "coordinators")
+        broken.append(contentsOf: self.pending.checkInvariants(), context: "pending")
         broken.expect(
             self.parked.count <= NodeLimits.requestsMax,
             "\(self.parked.count) requests are parked"
@@ -123,7 +124,7 @@ var needsEveryTick: Bool { !self.parked.isEmpty || self.coordinators.count > 0 }
 struct PeerCall {
     enum Kind {
         /// A forwarded operation, retried only if that cannot apply it twice.
-        case operation(Origin, Operation, retryUntil: Instant)
+        case operation(OperationOrigin, Operation, retryUntil: Instant)
         /// Part of an operation that spans partitions.
         case part(coordinator: UInt64, part: Int)
         /// A check that the table name is unused in a new replica's region.
@@ -131,9 +132,9 @@ struct PeerCall {
         /// A check that this region should still create a replica.
         indirect case confirmReplica(GlobalTableID)
         /// A request for the catalog's commit index; the operation is retried once that is applied.
-        case fence(Origin, Operation, retryUntil: Instant)
+        case fence(OperationOrigin, Operation, retryUntil: Instant)
         /// Part of a batch for a global index or a child partition.
-        indirect case feed(FeedPartID)
+        indirect case feed(FeedBatchPartID)
         /// One query of a stale read's lookup.
         case history(UInt64, part: Int)
     }

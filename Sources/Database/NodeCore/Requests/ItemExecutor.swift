@@ -16,15 +16,15 @@ import Throttling
 /// it, proposes the result to Raft, and responds once the entry is applied. Writes to an MRSC table
 /// go through the shared log instead.
 enum ItemExecutor {
-    static func routeItemOperation(_ operation: Operation, _ origin: Origin, _ strong: inout StrongRequestController, _ context: inout NodeContext) throws(ServiceError) -> RouteAction {
-            let plan = try ItemPlan(operation)
+    static func routeItemOperation(_ operation: Operation, _ origin: OperationOrigin, _ strong: inout StrongRequestController, _ context: inout NodeContext) throws(ServiceError) -> RouteAction {
+            let plan = try ItemOperationPlan(operation)
             guard
-                let table = context.catalog.layout(ofTable: plan.table)
+                let table = context.catalog.servingTableLayout(named: plan.table)
             else { return .confirmMissing(.requestedResourceNotFound) }
             guard plan.tableID == nil || plan.tableID == table.id else {
                 throw .requestedResourceNotFound
             }
-            let key = try plan.itemKey(table.schema)
+            let key = try plan.validatedKey(for: table.schema)
             try plan.validate(against: table)
             guard let partition = context.catalog.map.partitionID(of: table.id, holding: key.bytes)
             else {
@@ -49,13 +49,13 @@ return try self.executeGet(plan, key: key, isConsistent: isConsistent, projectio
     }
 
     private static func executeGet(
-        _ plan: ItemPlan,
+        _ plan: ItemOperationPlan,
         key: ItemKey,
         isConsistent: Bool,
         projection: ProjectionExpression?,
         on group: PartitionReplica, _ context: inout NodeContext
     ) throws(ServiceError) -> RouteAction {
-        try context.admission.admit(.read, at: key, group, context.catalog, now: context.turn.now)
+        try context.admission.admitRequest(.read, at: key, group, context.catalog, now: context.turn.now)
         let record: ItemRecord?
         do throws(StoreError) {
             record = try group.readRecord(key, &context.turn)
@@ -63,8 +63,8 @@ return try self.executeGet(plan, key: key, isConsistent: isConsistent, projectio
             throw context.recordStoreFailure(error)
         }
         let halfUnits = Capacity.readHalfUnits(bytes: record?.size ?? 0, isConsistent: isConsistent)
-        context.admission.charge(.read, halfUnits: halfUnits, at: key, group, now: context.turn.now)
-        return .respond(plan.getResponse(for: record, projection: projection, halfUnits: halfUnits))
+        context.admission.chargeCapacity(.read, halfUnits: halfUnits, at: key, group, now: context.turn.now)
+        return .respond(plan.makeGetItemResponse(for: record, projection: projection, halfUnits: halfUnits))
     }
 
 /// Evaluates a write on its partition's leader and proposes the result to Raft.
@@ -72,22 +72,22 @@ return try self.executeGet(plan, key: key, isConsistent: isConsistent, projectio
 /// A write that changes nothing gets no log entry, so its result is valid only under the leader
 /// lease. Without the lease, the write is parked and routed again.
     private static func executeWrite(
-        _ plan: ItemPlan,
+        _ plan: ItemOperationPlan,
         key: ItemKey,
         on group: PartitionReplica,
-        for origin: Origin, _ context: inout NodeContext
+        for origin: OperationOrigin, _ context: inout NodeContext
     )
         throws(ServiceError)  -> RouteAction {
-        try context.admission.admit(.write, at: key, group, context.catalog, now: context.turn.now)
+        try context.admission.admitRequest(.write, at: key, group, context.catalog, now: context.turn.now)
         let hasLease = group.hasLeaderLease(context.turn.peers, now: context.turn.now)
         let decision: WriteEvaluation
         do throws(WriteError) {
-            decision = try group.evaluate(WriteRequest(plan, key), &context.turn)
+            decision = try group.evaluateWrite(WriteRequest(plan, key), &context.turn)
         } catch {
             if case .store(let error) = error { throw context.recordStoreFailure(error) }
             guard hasLease else { return .park }
             if case .held = error {
-                context.requests.transactions.count(group.home) { $0.conflicts += 1 }
+                context.requests.transactions.updateCounters(of: group.tableOrIndex) { $0.conflicts += 1 }
             }
             throw ServiceError(error, plan)
         }
@@ -97,7 +97,7 @@ return try self.executeGet(plan, key: key, isConsistent: isConsistent, projectio
             let index = try self.propose(proposal, to: group, &context)
             
             let response = self.response(to: plan, outcome, context)
-            let note = plan.versionNote(of: outcome)
+            let note = plan.makeVersionInfo(for: outcome)
             if context.settings.bug != nil, try self.bugSkipsCommit(at: key, on: group, &context) {
 return .respond(.success(response, note))
 }
@@ -106,7 +106,7 @@ return .respond(.success(response, note))
             guard hasLease else { return .park }
             self.chargeWrite(bytes: outcome.chargedSize, indexes: outcome.indexUnits, at: key, on: group, &context)
             let response = self.response(to: plan, outcome, context)
-            let note = plan.versionNote(of: outcome)
+            let note = plan.makeVersionInfo(for: outcome)
             if let dependsOn {
                 group.addLeaseWaiter(at: dependsOn, context.ticket(for: .success(origin, response, note)))
             } else {
@@ -116,7 +116,7 @@ return .respond(.success(response, note))
             guard hasLease else { return .park }
             // A failed condition is charged by the size of the existing item.
             self.chargeWrite(bytes: item?.size ?? 0, indexes: [], at: key, on: group, &context)
-            let error = plan.conditionFailure(item: item, timestamp: timestamp)
+            let error = plan.makeConditionError(item: item, timestamp: timestamp)
             guard let dependsOn, context.settings.bug != .refusedBeforeCommit else { throw error }
             group.addLeaseWaiter(at: dependsOn, context.ticket(for: .rejection(origin, error)))
         case .rejected(let error, let dependsOn):
@@ -130,13 +130,13 @@ return .respond(.success(response, note))
 
 /// Applies the injected bugs that respond to a proposed write before it has committed.
 private static func bugSkipsCommit(at key: ItemKey, on group: PartitionReplica, _ context: inout NodeContext) throws(ServiceError) -> Bool {
-if context.settings.bug == .throttledWriteHappens { try context.admission.admit(.write, at: key, group, context.catalog, now: context.turn.now) }
+if context.settings.bug == .throttledWriteHappens { try context.admission.admitRequest(.write, at: key, group, context.catalog, now: context.turn.now) }
 return context.settings.bug == .acknowledgedBeforeCommit
 }
 
     private static func chargeWrite(
         bytes: Int,
-        indexes: [IndexUnits],
+        indexes: [IndexWriteUnits],
         at key: ItemKey,
         on group: PartitionReplica, _ context: inout NodeContext
     ) {
@@ -144,13 +144,13 @@ return context.settings.bug == .acknowledgedBeforeCommit
         context.admission.chargeWrite(halfUnits: halfUnits, indexes, at: key, group, context.catalog, now: now)
     }
 
-    private static func response(to plan: ItemPlan, _ outcome: WriteOutcome, _ context: NodeContext) -> OperationResponse {
-        var response = plan.response(to: outcome)
+    private static func response(to plan: ItemOperationPlan, _ outcome: WriteOutcome, _ context: NodeContext) -> OperationResponse {
+        var response = plan.makeWriteResponse(for: outcome)
         if plan.returnsCollectionSize { response.collection = self.collectionSize(plan, outcome, context) }
         return .itemChanged(response)
     }
 
-    private static func collectionSize(_ plan: ItemPlan, _ outcome: WriteOutcome, _ context: NodeContext) -> ItemCollectionSize? {
+    private static func collectionSize(_ plan: ItemOperationPlan, _ outcome: WriteOutcome, _ context: NodeContext) -> ItemCollectionSize? {
         guard let bytes = outcome.collectionBytes,
             let table = context.catalog.table(named: plan.table)
         else { return nil }
@@ -161,7 +161,7 @@ return context.settings.bug == .acknowledgedBeforeCommit
     /// Routes a batch of restored or imported items to its partition's leader.
     static func routeBulkLoad(
         _ request: LoadItemsRequest,
-        _ origin: Origin, _ context: inout NodeContext
+        _ origin: OperationOrigin, _ context: inout NodeContext
     ) throws(ServiceError) -> RouteAction {
         guard let table = context.catalog.table(named: request.table.name),
             table.isBeingLoaded || context.settings.bug == .lateLoadOverwrites,
@@ -176,13 +176,13 @@ return context.settings.bug == .acknowledgedBeforeCommit
         }
         let proposal: Proposal?
         do throws(StoreError) {
-            proposal = try group.evaluate(loading: slice.items, &context.turn)
+            proposal = try group.evaluateBulkLoad(slice.items, &context.turn)
         } catch {
             throw context.recordStoreFailure(error)
         }
         guard let proposal else { throw .requestedResourceNotFound }
         let placing = context.catalog.placementVersion(of: table.id)
-        let response = OperationResponse.loaded(slice.items.count, placing: placing)
+        let response = OperationResponse.itemsLoaded(slice.items.count, placing: placing)
         context.respondWhenApplied(try self.propose(proposal, to: group, &context), in: group, with: .success(origin, response, nil))
     return .wait
 }
@@ -210,13 +210,13 @@ extension WriteCost {
         self.init(
             units: Capacity.writeHalfUnits(bytes: outcome.chargedSize) / 2,
             indexes: outcome.indexUnits,
-            collection: outcome.collectionBytes
+            collectionBytes: outcome.collectionBytes
         )
     }
 }
 
 extension WriteRequest {
-    init(_ plan: ItemPlan, _ key: ItemKey) {
+    init(_ plan: ItemOperationPlan, _ key: ItemKey) {
         let action: Action
         switch plan.action {
         case .put(let item): action = .put(item)
@@ -234,17 +234,17 @@ extension WriteRequest {
     }
 }
 
-extension ItemPlan {
+extension ItemOperationPlan {
     /// Builds the response to a GetItem that found `record`.
     @inline(__always)
-    func getResponse(for record: ItemRecord?, projection: ProjectionExpression?, halfUnits: Int)
+    func makeGetItemResponse(for record: ItemRecord?, projection: ProjectionExpression?, halfUnits: Int)
         -> OperationOutcome
     {
         let item = record?.item
         var response = GetItemResponse(item: item)
         if let projection, let item { response.item = projection.apply(to: item) }
         if self.capacity != .none {
-            response.consumed = Capacity.consumed(
+            response.consumed = Capacity.consumedIfRequested(
                 self.capacity,
                 table: self.table,
                 halfUnits: halfUnits
@@ -258,20 +258,20 @@ extension ItemPlan {
 
     /// Returns the attributes for `UPDATED_OLD` or `UPDATED_NEW`, or nil if the item has none of
     /// them.
-    func updatedPart(of item: Item) -> Item? {
+    func updatedAttributes(of item: Item) -> Item? {
         guard case .update(let update?) = self.action else { return nil }
         let part = update.updatedAttributes(of: item)
         return part.isEmpty ? nil : part
     }
 
-    func response(to outcome: WriteOutcome) -> ItemChangedResponse {
+    func makeWriteResponse(for outcome: WriteOutcome) -> ItemChangedResponse {
         let attributes: Item?
         switch self.returnValues {
         case .none: attributes = nil
         case .allOld: attributes = outcome.old
         case .allNew: attributes = outcome.new
-        case .updatedOld: attributes = outcome.old.flatMap { self.updatedPart(of: $0) }
-        case .updatedNew: attributes = outcome.new.flatMap { self.updatedPart(of: $0) }
+        case .updatedOld: attributes = outcome.old.flatMap { self.updatedAttributes(of: $0) }
+        case .updatedNew: attributes = outcome.new.flatMap { self.updatedAttributes(of: $0) }
         }
         var response = ItemChangedResponse(attributes: attributes)
         if self.capacity != .none {
@@ -286,7 +286,7 @@ extension ItemPlan {
     }
 
     /// Builds the error for a write whose condition failed on `item`.
-    func conditionFailure(item: Item?, timestamp: HybridTimestamp?) -> ServiceError {
+    func makeConditionError(item: Item?, timestamp: HybridTimestamp?) -> ServiceError {
         var error = ServiceError.conditionFailed(
             item: self.returnsItemOnConditionFailure ? item : nil
         )
@@ -297,7 +297,7 @@ extension ItemPlan {
     }
 
     /// Returns the old and new versions of the item, if the client requested them.
-    func versionNote(of outcome: WriteOutcome) -> ItemVersionInfo? {
+    func makeVersionInfo(for outcome: WriteOutcome) -> ItemVersionInfo? {
         guard self.returnsVersions else { return nil }
         return ItemVersionInfo(
             timestamp: outcome.timestamp,
@@ -319,7 +319,7 @@ extension ServiceError {
         }
     }
 
-    init(_ error: WriteError, _ plan: ItemPlan) {
+    init(_ error: WriteError, _ plan: ItemOperationPlan) {
         // DynamoDB words this error differently for a put and for an update.
         if case .itemTooLarge = error, case .put = plan.action {
             self = .itemTooLarge

@@ -4,13 +4,13 @@ import Expressions
 
 extension KeySchema {
     /// Rejects expressions with a path into a key attribute.
-    func checkPaths(
-        of projection: ProjectionExpression?,
-        _ filter: ConditionExpression? = nil
+    func rejectPathsIntoKeys(
+        in projection: ProjectionExpression?,
+        filter: ConditionExpression? = nil
     ) throws(ServiceError) {
         do throws(ExpressionError) {
-            try projection?.check(schema: self)
-            try filter?.check(schema: self)
+            try projection?.rejectPathsIntoKeys(schema: self)
+            try filter?.rejectPathsIntoKeys(schema: self)
         } catch {
             throw .validation(error.message)
         }

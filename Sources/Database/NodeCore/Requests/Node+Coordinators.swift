@@ -10,7 +10,7 @@ import RaftGroups
 
 /// Sends the parts of multi-partition operations and collects their results.
 extension Node {
-    mutating func startCoordinator(_ coordinator: consuming Coordinator) {
+    mutating func startCoordinator(_ coordinator: consuming RequestCoordinator) {
         if self.staleReads.isActive { self.staleReads.prepareRewind(of: &coordinator, &self.context) }
         self.advanceCoordinator(self.context.requests.coordinators.insert(coordinator))
     }
@@ -23,9 +23,9 @@ extension Node {
         guard self.context.requests.advancing.updateValue(true, forKey: id) == nil else { return }
         defer { self.context.requests.advancing[id] = nil }
         while self.context.requests.advancing.updateValue(false, forKey: id) == true {
-            var parts: [Coordinator.Work] = []
+            var parts: [RequestCoordinator.Subrequest] = []
             self.context.requests.coordinators.update(id) {
-                parts = $0.nextWork(self.context.catalog, now: self.context.turn.now)
+                parts = $0.nextSubrequests(self.context.catalog, now: self.context.turn.now)
             }
             for part in parts {
                 self.dispatchPart(part, of: id)
@@ -37,32 +37,32 @@ extension Node {
     }
 
     /// Executes a part locally or sends it to another node; without a target it stays unsent.
-    private mutating func dispatchPart(_ part: Coordinator.Work, of id: UInt64) {
+    private mutating func dispatchPart(_ part: RequestCoordinator.Subrequest, of id: UInt64) {
         let partition = part.partition.id
         if self.workExecutor.sharedLogLeader(for: part.work, in: partition, self.context) ?? self.workExecutor.replica(for: part.work, partition, self.context) != nil {
-            self.context.requests.coordinators.update(id) { $0.markSent(part.part) }
-            let origin = WorkOrigin.part(coordinator: id, part: part.part)
+            self.context.requests.coordinators.update(id) { $0.markSent(part: part.part) }
+            let origin = PartitionWorkOrigin.part(coordinator: id, part: part.part)
             return self.perform(part.work, on: partition, for: origin)
         }
         guard let node = self.context.forwardingTarget(for: part.partition) else { return }
-        self.context.requests.coordinators.update(id) { $0.markSent(part.part) }
+        self.context.requests.coordinators.update(id) { $0.markSent(part: part.part) }
         let kind = PeerCall.Kind.part(coordinator: id, part: part.part)
-        let call = self.context.requests.registerCall(node, kind, in: partition, until: part.deadline)
+        let call = self.context.requests.registerPeerCall(node, kind, in: partition, until: part.deadline)
         self.context.outbox.send(.work(call: call, partition, part.work), to: node)
     }
 
     /// Passes the result of a local or remote part to its coordinator.
-    mutating func handlePartResult(of id: UInt64, part: Int, _ result: WorkResult) {
+    mutating func handlePartResult(of id: UInt64, part: Int, _ result: PartitionWorkResult) {
         var shouldAdvance = false
         self.context.requests.coordinators.update(id) {
-            shouldAdvance = $0.handleResult(result, of: part, self.context.catalog, self.context.settings.bug)
+            shouldAdvance = $0.handleResult(result, ofPart: part, self.context.catalog, self.context.settings.bug)
         }
         if shouldAdvance { self.advanceCoordinator(id) } else { self.finishCoordinatorIfDone(id) }
     }
 
     /// Removes a finished coordinator and responds to its client.
     private mutating func finishCoordinatorIfDone(_ id: UInt64) {
-        guard self.context.requests.coordinators[id]?.isOver == true,
+        guard self.context.requests.coordinators[id]?.isFinished == true,
             let coordinator = self.context.requests.coordinators.remove(id)
         else { return }
         guard let origin = coordinator.origin, let response = coordinator.response else { return }
@@ -71,7 +71,7 @@ extension Node {
             return self.perform(.park, operation, origin, deadline)
         }
         for charge in coordinator.charges {
-            self.context.admission.charge(charge, self.context.catalog, now: self.context.turn.now)
+            self.context.admission.chargeRemoteWork(charge, self.context.catalog, now: self.context.turn.now)
         }
         self.respond(to: origin, with: response)
         switch coordinator {

@@ -11,7 +11,7 @@ import RaftGroups
 extension Node {
     /// Sends the outcome of work that `group` has applied, or holds it until the indexes catch up.
     @inline(__always)
-    mutating func acknowledge(_ pending: consuming PendingResponse, of group: GroupReplica) {
+    mutating func acknowledge(_ pending: consuming PendingResponse, of group: RaftGroupReplica) {
         if self.context.settings.isImmediate, self.indexBarrier.holdUntilIndexed(copy pending, group, &self.context) { return }
         self.sendResponse(pending)
     }
@@ -44,17 +44,17 @@ extension Node {
         }
     }
 
-    mutating func fail(_ origin: Origin, _ error: ServiceError) {
+    mutating func fail(_ origin: OperationOrigin, _ error: ServiceError) {
         self.respond(to: origin, with: .failure(error))
     }
 
     /// Delivers an operation's outcome to its local or remote origin.
-    mutating func respond(to origin: Origin, with response: OperationOutcome) {
+    mutating func respond(to origin: OperationOrigin, with response: OperationOutcome) {
         if self.staleReads.isActive, let lookup = self.staleReads.holdForHistory(origin, response, &self.context) { return self.resumeLookup(lookup) }
         switch origin {
         case .client, .peer: self.context.outbox.respond(to: origin, with: response)
         case .statement(let id, let part):
-            self.context.requests.statements.handleResponse(response, of: part, to: id)
+            self.context.requests.statements.handleResponse(response, ofPart: part, statement: id)
             self.advanceStatement(id)
         case .peerStatement(let node, let call):
             self.context.outbox.send(.operationResponse(call: call, ForwardedResponse(response)), to: node)

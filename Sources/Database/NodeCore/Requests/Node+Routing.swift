@@ -9,7 +9,7 @@ import RaftGroups
 /// Routes operations to the node that executes them, and handles retries and responses.
 extension Node {
     /// Accepts an operation from a client or a peer.
-    mutating func handleOperation(_ operation: Operation, from origin: Origin) {
+    mutating func handleOperation(_ operation: Operation, from origin: OperationOrigin) {
         if self.context.isReplaced { return self.fail(origin, .internalServer) }
         self.context.turn.lastRequestAt = self.context.turn.now
         let held = self.indexBarrier.unindexed.count + self.tables.tableWaits.count
@@ -20,7 +20,7 @@ guard self.context.requests.count + held < NodeLimits.requestsMax else {
         self.route(operation, origin, retryUntil: self.context.turn.now + NodeLimits.requestTimeout)
     }
 
-    private mutating func route(_ operation: Operation, _ origin: Origin, retryUntil: Instant) {
+    private mutating func route(_ operation: Operation, _ origin: OperationOrigin, retryUntil: Instant) {
         do throws(ServiceError) {
             let action = try self.dispatch(operation, origin, retryUntil)
 self.perform(action, operation, origin, retryUntil)
@@ -30,7 +30,7 @@ self.perform(action, operation, origin, retryUntil)
     }
 
 /// Takes the step that a component returned for an operation.
-mutating func perform(_ action: consuming RouteAction, _ operation: Operation, _ origin: Origin, _ retryUntil: Instant) {
+mutating func perform(_ action: consuming RouteAction, _ operation: Operation, _ origin: OperationOrigin, _ retryUntil: Instant) {
 let next: RouteAction
 switch consume action {
 case .wait: return
@@ -54,10 +54,10 @@ self.perform(action, .table(request.operation), request.origin, request.retryUnt
 }
 
 /// Passes an operation to the component that executes its kind.
-    mutating func dispatch(_ operation: Operation, _ origin: Origin, _ retryUntil: Instant)
+    mutating func dispatch(_ operation: Operation, _ origin: OperationOrigin, _ retryUntil: Instant)
         throws(ServiceError) -> RouteAction {
-        if self.tables.keys.hasUnusableKey, let error = self.tables.keyController(self.context).rejection(of: operation) { throw error }
-        if self.context.features.hasDenials, let error = self.context.catalog.denialError(for: operation) { throw error }
+        if self.tables.keys.hasUnusableKey, let error = self.tables.keyController(self.context).keyAccessError(of: operation) { throw error }
+        if self.context.features.hasDenials, let error = self.context.catalog.replicationDeniedError(for: operation) { throw error }
         if self.staleReads.isActive { self.staleReads.prepareRewind(of: operation, origin, &self.context) }
         switch operation {
         case .write, .getItem: return try ItemExecutor.routeItemOperation(operation, origin, &self.strong, &self.context)
@@ -90,7 +90,7 @@ self.perform(action, .table(request.operation), request.origin, request.retryUnt
 
     /// Retries parked operations and fails those past their deadline.
     mutating func retryParked() {
-        for entry in self.context.requests.takeParked() {
+        for entry in self.context.requests.takeParkedOperations() {
             if entry.deadline <= self.context.turn.now {
                 self.fail(entry.origin, .internalServer)
             } else {
@@ -139,7 +139,7 @@ self.perform(action, operation, origin, retryUntil)
                 self.fail(origin, .internalServer)
             }
         case .part(let coordinator, let part):
-            var result = WorkResult.unknown
+            var result = PartitionWorkResult.unknown
             if self.context.requests.coordinators[coordinator]?.isReadOnly == true {
                 result = call.deadline > self.context.turn.now ? .notLeader(hint: nil) : .failed
             }
@@ -160,7 +160,7 @@ self.perform(action, operation, origin, retryUntil)
 
     /// Submits a request to the shared log of a partition that this node leads.
     mutating func submitToSharedLog(_ request: StrongRequestController.Request, _ group: PartitionReplica) {
-        let rejection = self.strong.submit(request, group, &self.context.admission, self.context.catalog, &self.context.turn)
+        let rejection = self.strong.submitToSharedLog(request, group, &self.context.admission, self.context.catalog, &self.context.turn)
         if let rejection { self.performStrongAction(rejection, group) }
         self.executeOutputs(of: group)
     }
@@ -198,8 +198,8 @@ self.perform(action, operation, origin, retryUntil)
 
     /// Handles an operation that a statement on another node issued.
     mutating func handleStatementRequest(_ request: [UInt8], from node: NodeID, call: UInt64) {
-        let origin = Origin.peerStatement(node, call: call)
-        if request.first == HistoryQuery.tag { return self.respond(to: origin, with: self.staleReads.handleHistoryQuery(request, &self.context)) }
+        let origin = OperationOrigin.peerStatement(node, call: call)
+        if request.first == ItemHistoryQuery.tag { return self.respond(to: origin, with: self.staleReads.handleHistoryQuery(request, &self.context)) }
         guard let operation = try? Operation(decoding: request), !operation.isStatement else {
             return self.fail(origin, .internalServer)
         }
@@ -214,14 +214,14 @@ self.perform(action, operation, origin, retryUntil)
             defer { self.context.requests.fencedVersion = nil }
             return self.route(operation, origin, retryUntil: retryUntil)
         }
-        self.context.requests.hold(
+        self.context.requests.holdForCatalog(
             .init(operation: operation, origin: origin, version: index, deadline: retryUntil)
         )
     }
 
     /// Retries the operations whose fence the local catalog has reached.
     mutating func resumeFencedRequests() {
-        for entry in self.context.requests.takeAwaiting() {
+        for entry in self.context.requests.takeAwaitingCatalog() {
             if entry.version <= self.context.catalog.version {
                 self.context.requests.fencedVersion = entry.version
                 self.route(entry.operation, entry.origin, retryUntil: entry.deadline)
@@ -229,7 +229,7 @@ self.perform(action, operation, origin, retryUntil)
             } else if entry.deadline <= self.context.turn.now {
                 self.fail(entry.origin, .internalServer)
             } else {
-                self.context.requests.hold(entry)
+                self.context.requests.holdForCatalog(entry)
             }
         }
     }

@@ -11,7 +11,7 @@ import RaftGroups
 /// Passes work to the ``WorkExecutor``, and its result to the coordinator that requested it.
 extension Node {
     /// Executes work for a local or remote coordinator.
-    mutating func perform(_ work: PartitionWork, on partition: PartitionID, for origin: WorkOrigin)
+    mutating func perform(_ work: PartitionWork, on partition: PartitionID, for origin: PartitionWorkOrigin)
     {
         if let group = self.workExecutor.sharedLogLeader(for: work, in: partition, self.context),
             work.isWrite || self.strong.needsFence(forReadOf: group, self.context.settings.bug)
@@ -26,7 +26,7 @@ extension Node {
     }
 
     /// Sends a leader's reply once the log entry that it depends on is applied.
-    private mutating func respondWhenReady(_ origin: WorkOrigin, _ reply: WorkReply, _ group: PartitionReplica) {
+    private mutating func respondWhenReady(_ origin: PartitionWorkOrigin, _ reply: PartitionReply, _ group: PartitionReplica) {
         // Call ID zero means that the sender expects no response.
         if case .peer(_, call: 0) = origin { return }
         switch reply.condition {
@@ -38,7 +38,7 @@ extension Node {
         }
     }
 
-    mutating func sendWorkResult(_ origin: WorkOrigin, _ result: WorkResult) {
+    mutating func sendWorkResult(_ origin: PartitionWorkOrigin, _ result: PartitionWorkResult) {
         switch origin {
         case .part(let coordinator, let part):
             self.handlePartResult(of: coordinator, part: part, result)
@@ -49,7 +49,7 @@ extension Node {
         }
     }
 
-    mutating func handleWorkResult(_ call: PeerCall, _ result: WorkResult) {
+    mutating func handleWorkResult(_ call: PeerCall, _ result: PartitionWorkResult) {
         // A node that redirects to itself is still the leader; its send queue is just full.
         if case .notLeader(let leader) = result, leader != call.node,
             let partition = call.partition.flatMap({ self.context.catalog.placement(of: $0) })
@@ -70,7 +70,7 @@ extension Node {
     }
 
     /// Validates and executes work from another node.
-    mutating func receive(_ work: PartitionWork, _ partition: PartitionID, _ origin: WorkOrigin) {
+    mutating func receive(_ work: PartitionWork, _ partition: PartitionID, _ origin: PartitionWorkOrigin) {
         if self.workExecutor.isValid(work, for: partition, self.context) {
             self.perform(work, on: partition, for: origin)
         } else {

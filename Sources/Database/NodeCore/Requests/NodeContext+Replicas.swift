@@ -68,7 +68,7 @@ extension NodeContext {
     /// deleted.
     private func holdsBackfill(_ group: PartitionReplica) -> Bool {
         if group.holdsBackfill || group.partition.descriptor.entriesOf == nil { return true }
-        guard let (_, index) = self.catalog.index(group.home) else { return true }
-        return group.checkBackfill(isExpected: index.isAdded && index.status != .deleting)
+        guard let (_, index) = self.catalog.findGlobalIndex(group.tableOrIndex) else { return true }
+        return group.checkBackfillApplied(isExpected: index.isAdded && index.status != .deleting)
     }
 }

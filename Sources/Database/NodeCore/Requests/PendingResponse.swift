@@ -7,11 +7,11 @@ import RaftGroups
 /// A response that is held until a log entry is applied locally.
 enum PendingResponse {
     /// The response to a successful operation.
-    case success(Origin, OperationResponse, ItemVersionInfo?)
+    case success(OperationOrigin, OperationResponse, ItemVersionInfo?)
     /// A rejection that depends on uncommitted state.
-    case rejection(Origin, ServiceError)
+    case rejection(OperationOrigin, ServiceError)
     /// The result of one partition's part of an operation.
-    indirect case work(WorkOrigin, WorkResult)
+    indirect case work(PartitionWorkOrigin, PartitionWorkResult)
     /// A batch from another region, and its acknowledgement.
     indirect case replication(ReplicationBatch, ReplicationResponse)
     /// A change of the catalog.
@@ -28,16 +28,16 @@ enum CatalogWaiter {
 struct CatalogRequest {
     /// The operation, which is evaluated again if another change overtakes it.
     var operation: TableOperation
-    var origin: Origin
+    var origin: OperationOrigin
     var retryUntil: Instant
     /// The table's name.
     var table: String
     /// The regions of new replicas that have confirmed that the name is unused.
-    var free: [RegionID] = []
+    var regionsWithFreeName: [RegionID] = []
     /// The response to send, or nil to send the table's description.
     var response: OperationResponse?
 
-    init(_ operation: TableOperation, _ origin: Origin, retryUntil: Instant, table: String) {
+    init(_ operation: TableOperation, _ origin: OperationOrigin, retryUntil: Instant, table: String) {
         self.operation = operation
         self.origin = origin
         self.retryUntil = retryUntil
@@ -47,26 +47,26 @@ struct CatalogRequest {
 
 extension NodeContext {
     /// Stores a response and returns the ticket with which a replica releases it.
-    mutating func ticket(for pending: PendingResponse) -> WaiterTicket {
-        WaiterTicket(self.requests.pending.insert(pending))
+    mutating func ticket(for pending: PendingResponse) -> PendingResponseID {
+        PendingResponseID(self.requests.pending.insert(pending))
     }
 
     /// Holds a response until the newly proposed entry at `index` is applied.
     @inline(__always)
-    mutating func respondWhenApplied(_ index: LogIndex, in group: GroupReplica, with pending: PendingResponse) {
+    mutating func respondWhenApplied(_ index: LogIndex, in group: RaftGroupReplica, with pending: PendingResponse) {
         let ticket = self.ticket(for: pending)
-        group.addWaiter(at: index, ticket)
+        group.addCommitWaiter(at: index, ticket: ticket)
         if self.settings.recordsWaits { self.recordWaitStart(ticket, for: index, in: group) }
     }
 
-    private mutating func recordWaitStart(_ ticket: WaiterTicket, for index: LogIndex, in group: GroupReplica) {
-        guard let party = self.requests.party(for: ticket) else { return }
+    private mutating func recordWaitStart(_ ticket: PendingResponseID, for index: LogIndex, in group: RaftGroupReplica) {
+        guard let party = self.requests.findWaiter(for: ticket) else { return }
         self.requests.waits.append(
             .proposed(ticket: ticket.number, party, group.id, index: index.value, at: self.turn.now)
         )
     }
 
-    private mutating func recordWaitEnd(_ ticket: WaiterTicket, isApplied: Bool) {
+    private mutating func recordWaitEnd(_ ticket: PendingResponseID, isApplied: Bool) {
         guard self.settings.recordsWaits else { return }
         self.requests.waits.append(
             .ended(ticket: ticket.number, isApplied: isApplied, at: self.turn.now)
@@ -74,7 +74,7 @@ extension NodeContext {
     }
 
 /// Removes and returns the response whose log entry was applied or lost.
-@inline(__always) mutating func takeResponse(_ ticket: WaiterTicket, isApplied: Bool) -> PendingResponse {
+@inline(__always) mutating func takeResponse(_ ticket: PendingResponseID, isApplied: Bool) -> PendingResponse {
 self.recordWaitEnd(ticket, isApplied: isApplied)
 guard let pending = self.requests.pending.remove(ticket.number) else { preconditionFailure("a ticket is used once") }
 return pending

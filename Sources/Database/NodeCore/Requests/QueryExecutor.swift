@@ -14,21 +14,21 @@ import Throttling
 enum QueryExecutor {
     static func routeQuery(
         _ request: QueryRequest,
-        _ origin: Origin,
-        _ retryUntil: Instant, _ staleReads: StaleReads, _ strong: inout StrongRequestController, _ context: inout NodeContext
+        _ origin: OperationOrigin,
+        _ retryUntil: Instant, _ staleReads: StaleReadTracker, _ strong: inout StrongRequestController, _ context: inout NodeContext
     ) throws(ServiceError) -> RouteAction {
         let plan = try QueryPlan(request)
         guard let table = context.catalog.servingTable(named: request.table),
             !context.needsCatalogCheck(forIndex: request.index, of: table)
         else { return .confirmMissing(.requestedResourceNotFound) }
         if let index = request.index {
-            try table.rejectVectorIndex(index, isQuery: true, isConsistent: request.consistentRead)
+            try table.rejectVectorIndexRead(index, isQuery: true, isConsistent: request.consistentRead)
         }
         let view = try ReadTarget(request.index, of: table)
         let read = try RangeRead(plan, view)
-        try table.schema.checkPaths(of: plan.projection)
+        try table.schema.rejectPathsIntoKeys(in: plan.projection)
         let first = view.localNumber > 0 ? Array(read.bounds.from[1...]) : read.bounds.from
-        guard let partition = context.catalog.map.partition(of: view.home, holding: first) else {
+        guard let partition = context.catalog.map.partition(of: view.tableOrIndex, holding: first) else {
             return .confirmMissing(.requestedResourceNotFound)
         }
         let isStale =
@@ -40,7 +40,7 @@ enum QueryExecutor {
             let walk = ScanCoordinator(
                 origin: origin,
                 plan: .init(request, read),
-                view: view,
+                target: view,
                 keys: keys,
                 after: read.after?.bytes,
                 deadline: retryUntil
@@ -56,19 +56,19 @@ enum QueryExecutor {
         }
         // Attribute the load to the whole partition key: a split within it would not divide it.
         let collection = ItemKey(trusted: ItemKey(trusted: first).partitionPrefix)
-        try context.admission.admit(.read, at: collection, group, context.catalog, now: context.turn.now)
+        try context.admission.admitRequest(.read, at: collection, group, context.catalog, now: context.turn.now)
         let page = try self.readPage(read, group, &context)
         let halfUnits = Capacity.readHalfUnits(
             bytes: page.scannedBytes,
             fetchedBlocks: page.fetchedBlocks,
             isConsistent: request.consistentRead
         )
-        context.admission.charge(.read, halfUnits: halfUnits, at: collection, group, now: context.turn.now)
+        context.admission.chargeCapacity(.read, halfUnits: halfUnits, at: collection, group, now: context.turn.now)
         return .succeed(.page(PageResponse(page, of: read, request, view)))
     }
 
     private static func readPage(_ read: RangeRead, _ group: PartitionReplica, _ context: inout NodeContext) throws(ServiceError)
-        -> Page
+        -> RangeReadPage
     {
         do throws(StoreError) {
             return try group.readPage(read, &context.turn)
@@ -114,10 +114,10 @@ extension RangeRead {
             plan.projection,
             isConsistent: request.consistentRead
         )
-        let range = try view.range(of: plan)
-        self.init(bounds: try view.bounds(range))
+        let range = try view.keyRange(of: plan)
+        self.init(bounds: try view.storageKeyBounds(for: range))
         self.after = try request.exclusiveStartKey.map { (start) throws(ServiceError) in
-            try view.startKey(start, of: range, isBackward: !request.scansForward)
+            try view.queryStartKey(from: start, in: range, isBackward: !request.scansForward)
         }
         self.reverse = !request.scansForward
         self.itemsMax = request.limit ?? .max
@@ -132,21 +132,21 @@ extension RangeRead {
 
 extension PageResponse {
     fileprivate init(
-        _ page: Page,
+        _ page: RangeReadPage,
         of read: RangeRead,
         _ request: QueryRequest,
         _ view: ReadTarget
     ) {
         var last = page.end == .exhausted ? nil : page.last
-        if let key = last, !view.canContinue(after: key, read.bounds, isBackward: read.reverse) {
+        if let key = last, !view.mayHaveItems(after: key, in: read.bounds, isBackward: read.reverse) {
             last = nil
         }
         self.init(
             items: request.select == .count ? nil : page.items,
             count: page.count,
             scannedCount: page.scannedCount,
-            lastEvaluatedKey: last.map { view.keyItem($0) },
-            consumed: Capacity.consumed(
+            lastEvaluatedKey: last.map { view.lastEvaluatedKey(for: $0) },
+            consumed: Capacity.consumedByPage(
                 request.returnConsumedCapacity,
                 table: request.table,
                 view,

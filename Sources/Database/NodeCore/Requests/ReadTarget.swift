@@ -25,7 +25,7 @@ struct ReadTarget {
     /// The base table's key schema.
     let schema: KeySchema
     /// The ID under which the partition map lists the partitions to read.
-    let home: TableID
+    let tableOrIndex: TableID
     /// Any index of the table; DynamoDB names one in its error for an empty start key value.
     private let anyIndex: String?
 
@@ -35,20 +35,20 @@ struct ReadTarget {
             table.options.globals.first { !$0.isVector }?.name ?? table.options.locals.first?.name
         guard let name else {
             self.index = nil
-            self.home = table.id
+            self.tableOrIndex = table.id
             return
         }
-        if let (number, local) = table.options.local(named: name) {
+        if let (number, local) = table.options.localIndex(named: name) {
             self.index = .local(number, local)
-            self.home = table.id
-        } else if let global = table.options.global(named: name) {
+            self.tableOrIndex = table.id
+        } else if let global = table.options.globalIndex(named: name) {
             guard global.status != .creating else {
                 throw .validation("Cannot read from backfilling global secondary index: \(name)")
             }
             self.index = .global(global)
-            self.home = global.id
+            self.tableOrIndex = global.id
         } else {
-            throw .noIndex(name)
+            throw .indexNotFound(name)
         }
     }
 
@@ -61,7 +61,7 @@ struct ReadTarget {
         if case .local(let number, _)? = self.index { number } else { 0 }
     }
 
-    /// The attributes by which it is ordered.
+    /// The key attributes by which the table or index is ordered.
     private var keys: IndexKeys { self.index?.definition.keys ?? IndexKeys(self.schema) }
 
     // MARK: Projection
@@ -81,7 +81,7 @@ struct ReadTarget {
         guard let projected = definition.projectedNames(self.schema) else { return false }
         if select == .allAttributes {
             guard !self.isGlobal else {
-                throw .invalid(
+                throw .invalidParameter(
                     "Select type ALL_ATTRIBUTES is not supported for global secondary "
                         + "index \(definition.name) because its projection type is not ALL"
                 )
@@ -91,9 +91,9 @@ struct ReadTarget {
         let missing = (projection?.attributes ?? []).filter { !projected.contains($0) }
         guard !missing.isEmpty else { return false }
         guard !self.isGlobal else {
-            throw .invalid(
+            throw .invalidParameter(
                 "Global secondary index \(definition.name) does not project "
-                    + "[\(Self.sorted(missing))]"
+                    + "[\(Self.formatNameList(missing))]"
             )
         }
         return true
@@ -102,17 +102,17 @@ struct ReadTarget {
     // MARK: Keys
 
     /// Returns the key range that a query's key condition selects.
-    func range(of query: QueryPlan) throws(ServiceError) -> IndexRange {
+    func keyRange(of query: QueryPlan) throws(ServiceError) -> IndexKeyCondition {
         do throws(ExpressionError) {
             let keys = self.keys
-            let range = try query.keyCondition.resolved(keys: keys)
+            let range = try query.keyCondition.resolveIndexRange(keys: keys)
             // A PartiQL statement was validated when it was translated.
             guard !query.request.bindings.isFromStatement else { return range }
             try query.filter?.checkQueryFilter(
                 keys: keys.attributes,
                 parameter: query.request.filter == nil ? "QueryFilter" : "Filter Expression"
             )
-            try self.checkProjected(query.filter)
+            try self.checkFilterIsProjected(query.filter)
             return range
         } catch {
             throw .validation(error.message)
@@ -122,7 +122,7 @@ struct ReadTarget {
     /// Rejects a query filter on attributes that the index does not project.
     ///
     /// This applies even if the query fetches items. It does not apply to scans.
-    private func checkProjected(_ filter: ConditionExpression?) throws(ExpressionError) {
+    private func checkFilterIsProjected(_ filter: ConditionExpression?) throws(ExpressionError) {
         guard let filter, let index = self.index?.definition,
             let projected = index.projectedNames(self.schema)
         else { return }
@@ -130,22 +130,22 @@ struct ReadTarget {
         guard !missing.isEmpty else { return }
         throw ExpressionError(
             "One or more parameter values were invalid: Secondary index \(index.name) does not "
-                + "project one or more filter attributes: [\(Self.sorted(missing))]"
+                + "project one or more filter attributes: [\(Self.formatNameList(missing))]"
         )
     }
 
-    private static func sorted(_ names: [[UInt8]]) -> String {
+    private static func formatNameList(_ names: [[UInt8]]) -> String {
         names.map { String(decoding: $0, as: UTF8.self) }.sorted().joined(separator: ", ")
     }
 
-    func bounds(_ range: IndexRange) throws(ServiceError) -> KeyBounds {
+    func storageKeyBounds(for range: IndexKeyCondition) throws(ServiceError) -> KeyBounds {
         do throws(KeyError) {
             switch self.index {
             case nil:
                 return try KeyBounds(self.schema, partition: range.partition[0], sort: range.last)
             case .local(let number, let index)?:
-                return try index.localBounds(number, range, self.schema)
-            case .global(let index)?: return try index.definition.globalBounds(range)
+                return try index.localIndexKeyBounds(number: number, condition: range, tableSchema: self.schema)
+            case .global(let index)?: return try index.definition.globalIndexKeyBounds(range)
             }
         } catch {
             throw .invalidKey(error)
@@ -153,26 +153,26 @@ struct ReadTarget {
     }
 
     /// The key under which an item, or its entry, is stored.
-    func key(of item: Item) -> ItemKey? {
+    func storageKey(of item: Item) -> ItemKey? {
         guard let key = try? ItemKey(self.schema, from: item) else { return nil }
         switch self.index {
         case nil: return key
         case .local(let number, let index)?:
-            return index.localKey(number, of: item, at: key).map { ItemKey(trusted: $0) }
-        case .global(let index)?: return index.definition.globalKey(of: item, at: key)
+            return index.localEntryKey(number, of: item, at: key).map { ItemKey(trusted: $0) }
+        case .global(let index)?: return index.definition.globalEntryKey(of: item, at: key)
         }
     }
 
     /// Converts a storage key to a `LastEvaluatedKey`.
-    func keyItem(_ key: ItemKey) -> Item {
+    func lastEvaluatedKey(for key: ItemKey) -> Item {
         switch self.index {
-        case nil: key.keyItem(self.schema)
-        case .local(_, let index)?: index.keyItem(ofLocal: key.bytes, self.schema)
-        case .global(let index)?: index.definition.keyItem(ofGlobal: key, self.schema)
+        case nil: key.keyOnlyItem(schema: self.schema)
+        case .local(_, let index)?: index.decodeLocalEntryKey(key.bytes, tableSchema: self.schema)
+        case .global(let index)?: index.definition.decodeGlobalEntryKey(key, tableSchema: self.schema)
         }
     }
 
-    func token(_ key: [UInt8]) -> Token {
+    func hashToken(ofKey key: [UInt8]) -> HashToken {
         self.localNumber > 0
             ? ItemKey(trusted: Array(key[1...])).token : ItemKey(trusted: key).token
     }
@@ -182,16 +182,16 @@ struct ReadTarget {
 
 extension ReadTarget {
     /// Returns the storage key after which a scan resumes.
-    func startKey(_ item: Item) throws(ServiceError) -> ItemKey {
+    func scanStartKey(from item: Item) throws(ServiceError) -> ItemKey {
         try self.validatedStartKey(item, emptyIn: self.anyIndex)
     }
 
     /// Returns the storage key after which a query resumes.
     ///
     /// - Throws: A validation error if no page of this query could have ended with the key.
-    func startKey(
-        _ item: Item,
-        of range: IndexRange,
+    func queryStartKey(
+        from item: Item,
+        in range: IndexKeyCondition,
         isBackward: Bool
     ) throws(ServiceError) -> ItemKey {
         // DynamoDB gives a less specific error for a partition key of the wrong type.
@@ -202,11 +202,11 @@ extension ReadTarget {
         let key = try self.validatedStartKey(item, emptyIn: nil)
         var own = range
         own.partition = self.keys.partition.map { item[$0.name]?.unpacked() ?? .null }
-        let bounds = try self.bounds(own)
+        let bounds = try self.storageKeyBounds(for: own)
         guard bounds.contains(key.bytes) else { throw .startKeyOutsideRange }
         let isOwn = own.partition == range.partition
-        if !self.canContinue(after: key, bounds, isBackward: isBackward) {
-            try Self.rejectFinalKey(range.last, isOwn: isOwn)
+        if !self.mayHaveItems(after: key, in: bounds, isBackward: isBackward) {
+            try Self.rejectExhaustedStartKey(range.last, isSamePartition: isOwn)
         }
         guard isOwn else {
             guard range.equal.isEmpty, range.last == .all else {
@@ -218,14 +218,14 @@ extension ReadTarget {
     }
 
     /// Returns whether more items can follow a key, which is always true for an index.
-    func canContinue(after key: ItemKey, _ bounds: KeyBounds, isBackward: Bool) -> Bool {
+    func mayHaveItems(after key: ItemKey, in bounds: KeyBounds, isBackward: Bool) -> Bool {
         self.index != nil || bounds.hasKeys(after: key.bytes, isBackward: isBackward)
     }
 
     /// Rejects the last possible key of a query as a start key, since no page returns it.
-    private static func rejectFinalKey(_ sort: SortKeyBounds, isOwn: Bool) throws(ServiceError) {
+    private static func rejectExhaustedStartKey(_ sort: SortKeyBounds, isSamePartition: Bool) throws(ServiceError) {
         switch sort {
-        case .equal where !isOwn, .beginsWith where !isOwn: break
+        case .equal where !isSamePartition, .beginsWith where !isSamePartition: break
         case .all, .equal: throw .validation("The provided exclusive start key is invalid")
         case .beginsWith: throw .startKeyOutsideQuery
         case .less, .lessOrEqual, .greater, .greaterOrEqual, .between: throw .startKeyOutsideRange
@@ -243,13 +243,13 @@ extension ReadTarget {
             for attribute in attributes {
                 guard let value = item[attribute.name] else { throw .missing(attribute) }
                 let isSortKey = sortKeys.contains(attribute)
-                _ = try ItemKey.keyBytes(value, attribute, isSortKey: isSortKey)
+                _ = try ItemKey.validatedKeyBytes(value, attribute, isSortKey: isSortKey)
             }
             guard item.count == attributes.count else { throw .extraAttribute([]) }
         } catch {
             throw .badStartKey(error, emptyIn: index)
         }
-        guard let key = self.key(of: item) else {
+        guard let key = self.storageKey(of: item) else {
             throw .badStartKey(.typeMismatch(attributes[0], actual: .null), emptyIn: index)
         }
         return key

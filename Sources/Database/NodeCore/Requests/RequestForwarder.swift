@@ -11,7 +11,7 @@ enum RequestForwarder {
     /// Forwards an operation to `node`, or parks it until a target is reachable.
     static func forward(
         _ operation: Operation,
-        _ origin: Origin,
+        _ origin: OperationOrigin,
         to node: NodeID?,
         retryUntil: Instant, _ context: inout NodeContext
     ) -> RouteAction {
@@ -28,9 +28,9 @@ enum RequestForwarder {
             if context.settings.isImmediate, case .table(let request) = operation, !request.isRead {
                 deadline = deadline + NodeLimits.tableChangeTimeout
             }
-            let call = context.requests.registerCall(node, kind, until: deadline)
+            let call = context.requests.registerPeerCall(node, kind, until: deadline)
             if case .client(let request) = origin {
-                context.outbox.add(.forward(request, operation, to: node, call: call))
+                context.outbox.addEffect(.forward(request, operation, to: node, call: call))
             } else if let request = operation.encoded() {
                 context.outbox.send(.statementRequest(call: call, request: request), to: node)
             } else {
@@ -40,10 +40,10 @@ enum RequestForwarder {
     return .wait
 }
 
-    static func park(_ operation: Operation, _ origin: Origin, _ deadline: Instant, _ context: inout NodeContext) -> RouteAction {
+    static func park(_ operation: Operation, _ origin: OperationOrigin, _ deadline: Instant, _ context: inout NodeContext) -> RouteAction {
         switch origin {
         case .peer, .peerStatement: return .respond(.notLeader(hint: nil))
-        case .client, .statement: context.requests.park(operation, origin, until: deadline)
+        case .client, .statement: context.requests.parkOperation(operation, from: origin, until: deadline)
         }
     return .wait
 }
@@ -74,7 +74,7 @@ enum RequestForwarder {
     /// routes the operation again.
     static func confirmMissing(
         _ operation: Operation,
-        _ origin: Origin,
+        _ origin: OperationOrigin,
         _ retryUntil: Instant,
         _ error: ServiceError, _ context: inout NodeContext 
     ) -> RouteAction {
@@ -83,7 +83,7 @@ enum RequestForwarder {
             context.turn.peers.isReachable(leader, now: context.turn.now)
         else { return .park }
         let kind = PeerCall.Kind.fence(origin, operation, retryUntil: retryUntil)
-        let call = context.requests.registerCall(leader, kind, until: retryUntil)
+        let call = context.requests.registerPeerCall(leader, kind, until: retryUntil)
         context.outbox.send(.catalogFence(call: call), to: leader)
     return .wait
 }

@@ -16,11 +16,11 @@ struct BatchGetPlan {
 extension RequestPlanner {
     static func planBatchGet(
         _ request: BatchGetItemRequest,
-        _ origin: Origin,
+        _ origin: OperationOrigin,
         _ retryUntil: Instant, _ context: NodeContext
     ) throws(ServiceError) -> RouteAction {
         var plans: [BatchGetPlan] = []
-        var parts: [BatchGetCoordinator.Part] = []
+        var parts: [BatchGetCoordinator.PartitionBatch] = []
         for (index, share) in request.tables.enumerated() {
             let projection = try ProjectionExpression(
                 share.projection,
@@ -29,7 +29,7 @@ extension RequestPlanner {
             )
             guard let table = context.catalog.servingTable(named: share.table)
             else { return .confirmMissing(.requestedResourceNotFound) }
-            try table.schema.checkPaths(of: projection)
+            try table.schema.rejectPathsIntoKeys(in: projection)
             let keys = try Self.itemKeys(of: share, table.schema)
             plans.append(BatchGetPlan(projection: projection, keys: keys))
             for (partition, positions) in try self.groupByPartition(keys, of: table.id, context) {

@@ -10,10 +10,10 @@ import RaftGroups
 extension RequestPlanner {
     static func planBatchWrite(
         _ request: BatchWriteItemRequest,
-        _ origin: Origin,
+        _ origin: OperationOrigin,
         _ retryUntil: Instant, _ context: NodeContext
     ) throws(ServiceError) -> RouteAction {
-        var parts: [BatchWriteCoordinator.Part] = []
+        var parts: [BatchWriteCoordinator.PartitionBatch] = []
         for (index, share) in request.tables.enumerated() {
             guard let table = context.catalog.servingTable(named: share.table)
             else { return .confirmMissing(.requestedResourceNotFound) }
@@ -39,7 +39,7 @@ extension RequestPlanner {
         guard !definitions.isEmpty else { return }
         do throws(IndexKeyError) {
             for case .put(let item) in writes {
-                for definition in definitions { try definition.check(item) }
+                for definition in definitions { try definition.validateKeys(of: item) }
             }
         } catch {
             throw .invalidIndexKey(error, isComputed: false, isUpdate: false)
@@ -52,7 +52,7 @@ extension RequestPlanner {
         of writes: [BatchWrite],
         in table: TableRecord,
         tableIndex index: Int, _ context: NodeContext
-    ) throws(ServiceError) -> [BatchWriteCoordinator.Part] {
+    ) throws(ServiceError) -> [BatchWriteCoordinator.PartitionBatch] {
         var keys: [ItemKey] = []
         for write in writes {
             do throws(KeyError) {

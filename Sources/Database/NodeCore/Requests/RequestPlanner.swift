@@ -13,16 +13,16 @@ import RaftGroups
 enum RequestPlanner {
     static func planScan(
         _ request: ScanRequest,
-        _ origin: Origin,
+        _ origin: OperationOrigin,
         _ retryUntil: Instant, _ context: NodeContext
     ) throws(ServiceError) -> RouteAction {
         let plan = try ScanPlan(request)
         guard let table = context.catalog.servingTable(named: request.table),
             !context.needsCatalogCheck(forIndex: request.index, of: table)
         else { return .confirmMissing(.requestedResourceNotFound) }
-        try table.schema.checkPaths(of: plan.projection, plan.filter)
+        try table.schema.rejectPathsIntoKeys(in: plan.projection, filter: plan.filter)
         if let index = request.index {
-            try table.rejectVectorIndex(index, isQuery: false, isConsistent: request.consistentRead)
+            try table.rejectVectorIndexRead(index, isQuery: false, isConsistent: request.consistentRead)
         }
         let view = try ReadTarget(request.index, of: table)
         let fetches = try view.needsItemFetch(
@@ -32,9 +32,9 @@ enum RequestPlanner {
         )
         let tokens = request.segment?.tokens ?? (first: 0, last: .max)
         let after = try request.exclusiveStartKey.map { (start) throws(ServiceError) in
-            try view.startKey(start).bytes
+            try view.scanStartKey(from: start).bytes
         }
-        if let after, !(tokens.first...tokens.last).contains(view.token(after)) {
+        if let after, !(tokens.first...tokens.last).contains(view.hashToken(ofKey: after)) {
             throw .wrongSegment(request.segment)
         }
         let scan = ScanCoordinator(
@@ -49,7 +49,7 @@ enum RequestPlanner {
                 capacity: request.returnConsumedCapacity,
                 fetchesItems: fetches
             ),
-            view: view,
+            target: view,
             keys: KeyRange(first: tokens.first, last: tokens.last),
             after: after,
             deadline: retryUntil
@@ -59,15 +59,15 @@ enum RequestPlanner {
 
     static func planSearch(
         _ request: SearchVectorsRequest,
-        _ origin: Origin,
+        _ origin: OperationOrigin,
         _ retryUntil: Instant, _ context: NodeContext
     ) throws(ServiceError) -> RouteAction {
-        let expressions = try request.expressions()
+        let expressions = try request.parseExpressions()
         guard let table = context.catalog.servingTable(named: request.table),
             !context.needsCatalogCheck(forIndex: request.index, of: table)
         else { return .confirmMissing(.requestedResourceNotFound) }
-        try table.schema.checkPaths(of: expressions.1)
-        let search = try SearchCoordinator(
+        try table.schema.rejectPathsIntoKeys(in: expressions.1)
+        let search = try VectorSearchCoordinator(
             request,
             expressions,
             of: table,
@@ -80,11 +80,11 @@ enum RequestPlanner {
     /// Starts a PartiQL request; a SELECT of a single item is routed as a GetItem.
     static func planStatement(
         _ statement: StatementOperation,
-        _ origin: Origin,
+        _ origin: OperationOrigin,
         _ retryUntil: Instant, _ context: inout NodeContext
     ) throws(ServiceError) -> RouteAction {
         if case .point(let point) = statement,
-            let position = context.catalog.position(named: point.read.table),
+            let position = context.catalog.tablePosition(named: point.read.table),
             let get = point.getItemRequest(for: context.catalog.tables[position].schema)
         {
             return .reroute(.getItem(get))
@@ -99,8 +99,8 @@ enum RequestPlanner {
             return .confirmMissing(.requestedResourceNotFound)
         }
         var run = try StatementExecution(statement, origin, deadline: retryUntil, find)
-        if let bug = context.settings.bug { run.inject(bug) }
-        return .runStatement(context.requests.statements.begin(run))
+        if let bug = context.settings.bug { run.injectBug(bug) }
+        return .runStatement(context.requests.statements.addExecution(run))
     }
 }
 
@@ -109,10 +109,10 @@ extension RangeRead {
     init(_ range: ScanRange) {
         self.init(keys: range.keys)
         self.reverse = range.isBackward
-        if range.local > 0 {
+        if range.localIndex > 0 {
             self.bounds = KeyBounds(
-                from: [range.local] + self.bounds.from,
-                to: [range.local] + self.bounds.to
+                from: [range.localIndex] + self.bounds.from,
+                to: [range.localIndex] + self.bounds.to
             )
             self.space = .index
         }

@@ -21,7 +21,7 @@ enum RouteAction {
     /// Submits the operation to the log that the regions of an MRSC table share.
     case submitToSharedLog(PartitionReplica)
     /// Starts an operation that spans partitions.
-    indirect case coordinate(Coordinator)
+    indirect case coordinate(RequestCoordinator)
     /// Starts the PartiQL request that is registered under the ID.
     case runStatement(UInt64)
     /// Routes this operation in place of the original.

@@ -33,9 +33,9 @@ struct ScanCoordinator {
         case stalled
     }
 
-    let origin: Origin
+    let origin: OperationOrigin
     var plan: Plan
-    let view: ReadTarget
+    let target: ReadTarget
     /// The deadline for finding a leader.
     private(set) var deadline: Instant
     /// Storage key of the last item read.
@@ -56,23 +56,23 @@ struct ScanCoordinator {
 
     /// Starts at the beginning of `keys`, or after the storage key `after`.
     init(
-        origin: Origin,
+        origin: OperationOrigin,
         plan: Plan,
-        view: ReadTarget,
+        target: ReadTarget,
         keys: KeyRange,
         after: [UInt8]?,
         deadline: Instant
     ) {
         self.origin = origin
         self.plan = plan
-        self.view = view
+        self.target = target
         self.deadline = deadline
         self.after = after
         self.remaining = keys
         // A query of a local index stays within one token, whose partition applies `after`.
-        guard let after, view.localNumber == 0 || plan.bounds == nil else { return }
+        guard let after, target.localNumber == 0 || plan.bounds == nil else { return }
         // Tables with local indexes are cut between tokens only.
-        let boundary = view.localNumber > 0 ? KeyBoundary(view.token(after)) : KeyBoundary(key: after)
+        let boundary = target.localNumber > 0 ? KeyBoundary(target.hashToken(ofKey: after)) : KeyBoundary(key: after)
         let rest =
             plan.isBackward
             ? KeyRange(start: keys.start, end: boundary) : KeyRange(start: boundary, end: keys.end)
@@ -87,11 +87,11 @@ struct ScanCoordinator {
             || self.bytes >= NodeLimits.pageBytes
     }
 
-    mutating func nextWork(_ catalog: Catalog, now: Instant) -> [Coordinator.Work] {
+    mutating func nextSubrequests(_ catalog: Catalog, now: Instant) -> [RequestCoordinator.Subrequest] {
         guard self.progress != .waiting, self.failure == nil, !self.isComplete else { return [] }
         // Each partition of a strong table takes a round trip to another region.
         if self.progress == .open, self.plan.isConsistent,
-            catalog.table(self.view.home)?.isStrong == true
+            catalog.table(self.target.tableOrIndex)?.isStrong == true
         {
             self.deadline = now + NodeLimits.requestTimeout
         }
@@ -100,7 +100,7 @@ struct ScanCoordinator {
             return []
         }
         guard let remaining = self.remaining else { return [] }
-        let partitions = catalog.map.partitions(of: self.view.home, overlapping: remaining)
+        let partitions = catalog.map.partitions(of: self.target.tableOrIndex, overlapping: remaining)
         guard let partition = self.plan.isBackward ? partitions.last : partitions.first,
             let requested = partition.range.intersection(remaining)
         else {
@@ -115,7 +115,7 @@ struct ScanCoordinator {
             after: self.after,
             itemsMax: self.itemsMax - self.scannedCount,
             bytesMax: NodeLimits.pageBytes - self.bytes,
-            local: self.view.localNumber,
+            localIndex: self.target.localNumber,
             fetchesItems: self.plan.fetchesItems
         )
         range.isBackward = self.plan.isBackward
@@ -124,7 +124,7 @@ struct ScanCoordinator {
     }
 
     /// Adds a partition's result, and returns whether the next part can be requested at once.
-    mutating func handleResult(_ result: WorkResult, _ catalog: Catalog, _ bug: Bug?) -> Bool {
+    mutating func handlePageResult(_ result: PartitionWorkResult, _ catalog: Catalog, _ bug: InjectedBug?) -> Bool {
         var result = result
         if case .notLeader = result {
             guard bug == .scanSkipsPartition else {
@@ -144,7 +144,7 @@ struct ScanCoordinator {
             return false
         }
         // A read of a deleted table may be incomplete.
-        guard catalog.map.partitions(of: self.view.home) != nil else {
+        guard catalog.map.partitions(of: self.target.tableOrIndex) != nil else {
             if bug == .scanEndsWithTable {
                 self.remaining = nil
             } else {
@@ -152,9 +152,9 @@ struct ScanCoordinator {
             }
             return false
         }
-        self.add(images)
+        self.addScannedItems(images)
         self.bytes += bytes
-        if let last = images.last, let key = self.view.key(of: Item(trusted: last)) {
+        if let last = images.last, let key = self.target.storageKey(of: Item(trusted: last)) {
             self.after = key.bytes
         }
         if let next {
@@ -169,7 +169,7 @@ struct ScanCoordinator {
         return true
     }
 
-    private mutating func add(_ images: [[UInt8]]) {
+    private mutating func addScannedItems(_ images: [[UInt8]]) {
         for image in images {
             let item = Item(trusted: image)
             self.scannedCount += 1
@@ -185,7 +185,7 @@ struct ScanCoordinator {
     var charges: [CapacityCharge] {
         guard self.failure == nil, self.bytes == 0 else { return [] }
         let halfUnits = Capacity.readHalfUnits(bytes: 0, isConsistent: self.plan.isConsistent)
-        return [CapacityCharge(.read, halfUnits: halfUnits, to: self.view.home)]
+        return [CapacityCharge(.read, halfUnits: halfUnits, to: self.target.tableOrIndex)]
     }
 
     var response: OperationOutcome? {
@@ -197,13 +197,13 @@ struct ScanCoordinator {
             "a page returns every item that it counts"
         )
         let isAtLimit = self.plan.limit.map { self.scannedCount >= $0 } ?? false
-        let response = self.plan.response(
+        let response = self.plan.makePageResponse(
             items: self.items,
             count: self.count,
             scanned: (self.scannedCount, self.bytes),
             // A page that met only deleted items is empty, although more may follow.
             last: !self.isDone || isAtLimit ? self.after : nil,
-            self.view
+            self.target
         )
         return .success(.page(response), nil)
     }
@@ -211,7 +211,7 @@ struct ScanCoordinator {
 
 extension ScanCoordinator.Plan {
     /// Builds a page; `last` is the storage key after which more items may follow.
-    func response(
+    func makePageResponse(
         items: [Item],
         count: Int,
         scanned: (count: Int, bytes: Int),
@@ -224,12 +224,12 @@ extension ScanCoordinator.Plan {
             scannedCount: scanned.count
         )
         if let last = last.map({ ItemKey(trusted: $0) }),
-            self.bounds.map({ view.canContinue(after: last, $0, isBackward: self.isBackward) }) != false
+            self.bounds.map({ view.mayHaveItems(after: last, in: $0, isBackward: self.isBackward) }) != false
         {
-            response.lastEvaluatedKey = view.keyItem(last)
+            response.lastEvaluatedKey = view.lastEvaluatedKey(for: last)
         }
         if self.bounds != nil { response.scannedBytes = scanned.bytes }
-        response.consumed = Capacity.consumed(
+        response.consumed = Capacity.consumedByPage(
             self.capacity,
             table: self.table,
             view,

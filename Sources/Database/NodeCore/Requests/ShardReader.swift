@@ -12,25 +12,25 @@ struct ShardReader {
     let regionName: String
     let now: WallTime
 
-    /// An iterator stores the strand in the bits above the log index that opened its shard.
-    private static let strandShift: UInt64 = 48
+    /// An iterator stores the sub-shard in the bits above the log index that opened its shard.
+    private static let subShardShift: UInt64 = 48
 
     // MARK: Iterators
 
-    func iterator(
+    func getShardIterator(
         _ name: ShardName,
         of partition: PartitionID,
         in stream: StreamSummary,
         from start: ShardIteratorStart,
         _ group: PartitionReplica
     ) throws(ServiceError) -> StreamResponse {
-        func strand(of shard: StreamShard) -> Int? {
+        func findSubShard(of shard: StreamShard) -> Int? {
             shard.subShards.indices.first {
                 ShardName(openedAt: shard.openedAt(subShard: $0), partition: partition.number) == name
             }
         }
-        guard let shard = group.shards.first(where: { strand(of: $0) != nil }),
-            let strandIndex = strand(of: shard), shard.stream.enabledAt == stream.enabledAt
+        guard let shard = group.shards.first(where: { findSubShard(of: $0) != nil }),
+            let subShardIndex = findSubShard(of: shard), shard.stream.enabledAt == stream.enabledAt
         else { throw .shardAbsent }
         let settled = group.partition.storeCursor.index
         let last = shard.end ?? settled
@@ -43,30 +43,30 @@ struct ShardReader {
             let end = StreamPosition(entry: last + 1)
             position = min(end, group.firstHidden ?? end)
         case .at(let number), .after(let number):
-            let requested = shard.position(of: number)
+            let requested = shard.position(ofSequenceNumber: number)
             guard (shard.start...last).contains(requested.entry) else {
                 throw .validation("Invalid SequenceNumber for the shard")
             }
             if case .after = start { position = requested.next } else { position = requested }
         case .time(let time):
             do throws(StreamReadError) {
-                let found = try group.position(inShard: shard.start, at: time)
+                let found = try group.findStreamPosition(inShard: shard.start, at: time)
                 position = found.position
                 if !found.isFirst { since = time }
             } catch {
                 throw .internalServer
             }
         }
-        let number = shard.start | UInt64(strandIndex) << Self.strandShift
-        return .iterator(self.iterator(partition, number, position, since, stream.arn))
+        let number = shard.start | UInt64(subShardIndex) << Self.subShardShift
+        return .iterator(self.makeIterator(partition: partition, shard: number, position: position, since: since, stream: stream.arn))
     }
 
-    private func iterator(
-        _ partition: PartitionID,
-        _ shard: UInt64,
-        _ position: StreamPosition,
-        _ since: WallTime,
-        _ stream: String?
+    private func makeIterator(
+        partition: PartitionID,
+        shard: UInt64,
+        position: StreamPosition,
+        since: WallTime,
+        stream: String?
     ) -> ShardIterator {
         ShardIterator(
             region: self.region.rank,
@@ -82,16 +82,16 @@ struct ShardReader {
     // MARK: Records
 
     /// Reads a page of a shard, starting at an iterator.
-    func records(
-        _ iterator: ShardIterator,
-        _ limit: Int,
+    func getRecords(
+        from iterator: ShardIterator,
+        limit: Int,
         of table: TableRecord,
         _ group: PartitionReplica
     ) throws(ServiceError) -> StreamResponse {
         let shards = group.partition.streams.all
-        let strandIndex = Int(iterator.shard >> Self.strandShift)
-        let start = iterator.shard & (1 << Self.strandShift - 1)
-        guard let shard = shards.first(where: { $0.start == start }), strandIndex < shard.subShards.count
+        let subShardIndex = Int(iterator.shard >> Self.subShardShift)
+        let start = iterator.shard & (1 << Self.subShardShift - 1)
+        guard let shard = shards.first(where: { $0.start == start }), subShardIndex < shard.subShards.count
         else {
             let isTrimmed = shards.first.map { start < $0.start } ?? group.lineage.isRetired
             throw isTrimmed
@@ -106,7 +106,7 @@ struct ShardReader {
         }
         let page: StreamPage
         do throws(StreamReadError) {
-            page = try group.page(
+            page = try group.readStreamPage(
                 ofShard: shard.start,
                 from: StreamPosition(number: iterator.position),
                 recordsMax: limit,
@@ -119,12 +119,12 @@ struct ShardReader {
         let images = stream.map { shard.images.intersection(StreamImages($0.view)) }
         // Times never decrease along a log, so only a prefix needs to be dropped.
         let wanted = page.records.drop { $0.at < iterator.since }
-        let changes = wanted.filter { shard.subShards[strandIndex].keys.contains($0.key.bytes) }.map {
+        let changes = wanted.filter { shard.subShards[subShardIndex].keys.contains($0.key.bytes) }.map {
             StreamedChange($0, shard, images ?? shard.images, table.schema, in: self.regionName)
         }
         let since = wanted.isEmpty ? iterator.since : WallTime(nanoseconds: 0)
         let next = page.next.map {
-            self.iterator(PartitionID(iterator.partition), iterator.shard, $0, since, arn)
+            self.makeIterator(partition: PartitionID(iterator.partition), shard: iterator.shard, position: $0, since: since, stream: arn)
         }
         return .records(changes, next: next)
     }
@@ -142,13 +142,13 @@ extension StreamedChange {
         self.init(
             record.event.apiEvent,
             region: region,
-            sequence: shard.sequence(of: record.position),
+            sequence: shard.sequenceNumber(of: record.position),
             timestamp: record.timestamp,
             at: record.at,
             StreamView(images),
-            key: record.key.keyItem(schema),
-            former: images.contains(.old) ? record.former : nil,
-            current: images.contains(.new) ? record.current : nil,
+            key: record.key.keyOnlyItem(schema: schema),
+            former: images.contains(.old) ? record.oldImage : nil,
+            current: images.contains(.new) ? record.newImage : nil,
             isExpiry: record.isExpiry
         )
     }

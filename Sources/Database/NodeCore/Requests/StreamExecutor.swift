@@ -11,7 +11,7 @@ import RaftGroups
 enum StreamExecutor {
     static func routeStream(
         _ stream: StreamOperation,
-        _ origin: Origin,
+        _ origin: OperationOrigin,
         _ retryUntil: Instant, _ context: inout NodeContext
     ) throws(ServiceError) -> RouteAction {
         switch stream {
@@ -45,7 +45,7 @@ enum StreamExecutor {
             }
             guard let group = context.leaseholder(of: partition.id) else { return .forward(to: context.forwardingTarget(for: partition)) }
             do throws(ServiceError) {
-                let response = try self.shardReader(context).iterator(
+                let response = try self.shardReader(context).getShardIterator(
                     shard,
                     of: partition.id,
                     in: table.summary(ofStream: stream.enabledAt, in: context.settings.regionName),
@@ -54,7 +54,7 @@ enum StreamExecutor {
                 )
                 return .succeed(.stream(response))
             } catch {
-                group.checkLog(&context.turn)
+                group.propagateLogError(&context.turn)
                 throw error
             }
         case .records(let iterator, let limit):
@@ -64,9 +64,9 @@ enum StreamExecutor {
 
     private static func stream(_ name: DynamoResourceARN, _ context: NodeContext) -> (TableRecord, StreamDescription)? {
         guard name.region == context.settings.regionName else { return nil }
-        for table in context.catalog.liveOrSealedTables(named: name.table) {
-            let keptFor = context.settings.shards.keptFor
-            if let stream = table.stream(name, at: context.turn.wall, keptFor: keptFor) {
+        for table in context.catalog.liveOrDeletedTables(named: name.table) {
+            let keptFor = context.settings.shardLimits.keptFor
+            if let stream = table.findStream(name, at: context.turn.wall, retention: keptFor) {
                 return (table, stream)
             }
         }
@@ -86,18 +86,18 @@ enum StreamExecutor {
         }
         let id = PartitionID(iterator.partition)
         guard let partition = context.catalog.placement(of: id),
-            let table = context.catalog.table(streamedBy: id)
+            let table = context.catalog.baseTable(ofPartition: id)
         else { return .confirmMissing(.streamAbsent) }
         guard let group = context.leaseholder(of: partition.id) else { return .forward(to: context.forwardingTarget(for: partition)) }
         do throws(ServiceError) {
-            let response = try self.shardReader(context).records(iterator, limit, of: table, group)
+            let response = try self.shardReader(context).getRecords(from: iterator, limit: limit, of: table, group)
             if case .records(let records, _) = response {
                 let bytes = records.reduce(0) { $0 + $1.size }
                 context.admission.usage.recordStreamRead(records: records.count, bytes: bytes, of: table.id)
             }
             return .succeed(.stream(response))
         } catch {
-            group.checkLog(&context.turn)
+            group.propagateLogError(&context.turn)
             throw error
         }
     }

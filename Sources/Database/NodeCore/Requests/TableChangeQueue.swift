@@ -8,7 +8,7 @@ struct TableChangeQueue {
     private(set) var waitingCount = 0
 
     /// Returns true if the request can start now, and queues it otherwise.
-    mutating func begin(_ request: CatalogRequest) -> Bool {
+    mutating func startOrEnqueue(_ request: CatalogRequest) -> Bool {
         guard self.isInFlight(for: request.table) else {
             self.waiting[request.table] = []
             return true
@@ -25,7 +25,7 @@ struct TableChangeQueue {
     }
 
     /// Ends a table's change in flight and returns the queued requests, oldest first.
-    mutating func end(of table: String) -> [CatalogRequest] {
+    mutating func finishChange(of table: String) -> [CatalogRequest] {
         let requests = self.waiting.removeValue(forKey: table) ?? []
         self.waitingCount -= requests.count
         precondition(
@@ -37,6 +37,6 @@ struct TableChangeQueue {
 
     /// Removes and returns all queued requests.
     mutating func abandonAll() -> [CatalogRequest] {
-        self.waiting.keys.sorted().flatMap { self.end(of: $0) }
+        self.waiting.keys.sorted().flatMap { self.finishChange(of: $0) }
     }
 }

@@ -40,8 +40,8 @@ private(set) var unrecordedTokens: Set<PartitionID> = []
         case .write(let table, _, _):
             // A table that is leaving the region accepts no writes, because it may have reported
             // that all its changes are replicated.
-            guard let group = context.writableReplica(of: partition), group.home == table else { return nil }
-            return context.catalog.serves(table) ? group : nil
+            guard let group = context.writableReplica(of: partition), group.tableOrIndex == table else { return nil }
+            return context.catalog.isTableServing(table) ? group : nil
         case .shards: return context.leaseholder(of: partition)
         case .index: return context.writableReplica(of: partition)
         case .transferBatch:
@@ -52,19 +52,19 @@ private(set) var unrecordedTokens: Set<PartitionID> = []
         }
     }
 
-    mutating func executeWork(_ work: PartitionWork, on group: PartitionReplica, _ context: inout NodeContext) -> WorkReply {
+    mutating func executeWork(_ work: PartitionWork, on group: PartitionReplica, _ context: inout NodeContext) -> PartitionReply {
         switch work {
         case .read(let keys, let isConsistent):
-            return WorkReply(
-                context.admission.read(keys, isConsistent: isConsistent, group, context.catalog, &context.turn)
+            return PartitionReply(
+                context.admission.admitBatchRead(keys, isConsistent: isConsistent, group, context.catalog, &context.turn)
             )
         case .page(let range, let isConsistent):
-            return WorkReply(
-                context.admission.scanPage(range, isConsistent: isConsistent, group, context.catalog, &context.turn)
+            return PartitionReply(
+                context.admission.admitScanPage(range, isConsistent: isConsistent, group, context.catalog, &context.turn)
             )
         case .write(_, let writes, let isCounted):
-            return context.admission.write(writes, isCounted: isCounted, group, context.catalog, &context.turn)
-        case .shards: return WorkReply(.shards(group.shards))
+            return context.admission.admitBatchWrite(writes, isCounted: isCounted, group, context.catalog, &context.turn)
+        case .shards: return PartitionReply(.shards(group.shards))
         case .index(let batch):
             let reply = group.receiveIndexBatch(batch, &context.turn)
             if case .written = reply.result { context.admission.recordIndexLoad(batch, group) }
@@ -83,23 +83,23 @@ private(set) var unrecordedTokens: Set<PartitionID> = []
         switch work {
         case .read(_, let isConsistent), .page(_, let isConsistent):
             return isConsistent ? group : nil
-        case .write(let table, _, _): return group.home == table ? group : nil
+        case .write(let table, _, _): return group.tableOrIndex == table ? group : nil
         case .index, .transferBatch, .transaction, .shards: return nil
         }
     }
 
     /// Does a transaction's work at the partition's leader.
-    private mutating func executeTransactionWork(_ work: TransactionWork, _ group: PartitionReplica, _ context: inout NodeContext) -> WorkReply {
+    private mutating func executeTransactionWork(_ work: TransactionWork, _ group: PartitionReplica, _ context: inout NodeContext) -> PartitionReply {
         if case .prepare(let work) = work,
-            group.isStrong || !context.catalog.serves(work.table)
+            group.isStrong || !context.catalog.isTableServing(work.table)
         {
             // This copy of the catalog may be behind.
             return .notLeader
         }
-        let reply = context.admission.perform(work, group, context.catalog, &context.turn)
+        let reply = context.admission.admitTransactionWork(work, group, context.catalog, &context.turn)
         if case .recordToken = work { self.unrecordedTokens.insert(group.id) }
         if case .transaction(.resolved(let decided)) = reply.result {
-            context.requests.transactions.countRecovered(decided.map(\.id), in: group.home)
+            context.requests.transactions.recordRecovered(decided.map(\.id), in: group.tableOrIndex)
         }
         return reply
     }
@@ -123,7 +123,7 @@ private(set) var unrecordedTokens: Set<PartitionID> = []
     /// Proposes the tokens that were marked as used since the last tick.
     mutating func recordTokens(_ context: inout NodeContext) {
         for partition in self.unrecordedTokens.sorted() {
-            let isDone = context.groups[partition: partition]?.recordTokens(&context.turn) ?? true
+            let isDone = context.groups[partition: partition]?.proposeUsedTokens(&context.turn) ?? true
             if isDone { self.unrecordedTokens.remove(partition) }
         }
     }

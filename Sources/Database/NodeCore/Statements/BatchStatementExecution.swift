@@ -7,7 +7,7 @@ import PartitionStore
 
 /// Executes the statements of a BatchExecuteStatement concurrently and independently.
 struct BatchStatementExecution {
-    private enum Member {
+    private enum StatementState {
         case rejected(BatchStatementResult)
         case pending(Request)
         case finished(OperationOutcome, Request)
@@ -21,7 +21,7 @@ struct BatchStatementExecution {
         var returnsItem = false
     }
 
-    private var members: [Member] = []
+    private var statements: [StatementState] = []
     private var isDispatched = false
 
     /// Plans the statements of a batch.
@@ -30,11 +30,11 @@ struct BatchStatementExecution {
     init(_ batch: StatementBatch, _ table: (String) -> TableRecord?) throws(ServiceError) {
         var validator = Validator()
         for member in batch.members {
-            self.members.append(
-                Self.member(member, batch.returnConsumedCapacity, table, &validator)
+            self.statements.append(
+                Self.planStatement(member, batch.returnConsumedCapacity, table, &validator)
             )
         }
-        try validator.check()
+        try validator.checkBatchRules()
     }
 
     /// Checks the rules that apply to the batch as a whole.
@@ -43,7 +43,7 @@ struct BatchStatementExecution {
         var writes = 0
         var items: [(table: String, key: Item)] = []
 
-        func check() throws(ServiceError) {
+        func checkBatchRules() throws(ServiceError) {
             guard self.reads == 0 || self.writes == 0 else {
                 throw .validation(
                     "Read and write requests together in the same batch is not supported."
@@ -60,12 +60,12 @@ struct BatchStatementExecution {
         }
     }
 
-    private static func member(
-        _ member: StatementMember,
+    private static func planStatement(
+        _ member: BatchedStatement,
         _ consumed: ReturnConsumedCapacity,
         _ table: (String) -> TableRecord?,
         _ validator: inout Validator
-    ) -> Member {
+    ) -> StatementState {
         guard let statement = member.statement else {
             return .rejected(BatchStatementResult(table: nil, error: member.rejection))
         }
@@ -73,7 +73,7 @@ struct BatchStatementExecution {
             switch statement {
             case .exists: throw .existsOutsideTransaction
             case .select(let selection):
-                let source = try StatementSource(
+                let source = try ResolvedSelectSource(
                     selection,
                     table(selection.source.table),
                     isConsistent: member.consistentRead
@@ -91,20 +91,20 @@ struct BatchStatementExecution {
                 get.returnConsumedCapacity = consumed
                 return .pending(Request(operation: .getItem(get), table: get.table))
             case .insert, .update, .delete:
-                return try self.write(member, statement, consumed, table, &validator)
+                return try self.planWrite(member, statement, consumed, table, &validator)
             }
         } catch {
             return .rejected(BatchStatementResult(table: nil, error: error))
         }
     }
 
-    private static func write(
-        _ member: StatementMember,
+    private static func planWrite(
+        _ member: BatchedStatement,
         _ statement: Statement,
         _ consumed: ReturnConsumedCapacity,
         _ table: (String) -> TableRecord?,
         _ validator: inout Validator
-    ) throws(ServiceError) -> Member {
+    ) throws(ServiceError) -> StatementState {
         guard let record = table(statement.table) else { throw .requestedResourceNotFound }
         let schema = record.schema
         var write = try ItemWrite(
@@ -114,7 +114,7 @@ struct BatchStatementExecution {
         )
         write.options.returnConsumedCapacity = consumed
         validator.writes += 1
-        let rejection = statement.changedKey(schema).map(ServiceError.keyChange)
+        let rejection = statement.updatedKeyAttribute(in: schema).map(ServiceError.cannotUpdateKey)
         if let rejection = rejection ?? write.indexKeyError(record) {
             return .rejected(BatchStatementResult(table: statement.table, error: rejection))
         }
@@ -134,16 +134,16 @@ struct BatchStatementExecution {
         guard !self.isDispatched else { return [] }
         self.isDispatched = true
         var operations: [(part: Int, operation: Operation)] = []
-        for (part, member) in self.members.enumerated() {
+        for (part, member) in self.statements.enumerated() {
             if case .pending(let request) = member { operations.append((part, request.operation)) }
         }
         return operations
     }
 
-    mutating func handleResponse(_ response: OperationOutcome, of part: Int) {
+    mutating func handleResponse(_ response: OperationOutcome, ofPart part: Int) {
         precondition(self.isDispatched, "a response follows its request")
-        guard case .pending(let request) = self.members[part] else { return }
-        self.members[part] = .finished(response, request)
+        guard case .pending(let request) = self.statements[part] else { return }
+        self.statements[part] = .finished(response, request)
     }
 
     // MARK: Response
@@ -152,14 +152,14 @@ struct BatchStatementExecution {
         var slots: [BatchStatementResult] = []
         var consumed: [ConsumedCapacity] = []
         var rejected: [(table: String, halfUnits: Int)] = []
-        for member in self.members {
+        for member in self.statements {
             switch member {
             case .pending: return nil
             case .rejected(let slot): slots.append(slot)
             case .finished(let response, let request):
-                let (slot, share) = Self.slot(response, request)
+                let (slot, share) = Self.makeStatementResult(from: response, for: request)
                 slots.append(slot)
-                if let share { Self.add(share, to: &consumed) }
+                if let share { Self.addCapacity(share, to: &consumed) }
                 if case .failure(let error) = response, error.throttling == nil {
                     let halfUnits = Capacity.writeHalfUnits(bytes: error.item?.size ?? 0)
                     rejected.append((request.table, halfUnits))
@@ -176,9 +176,9 @@ struct BatchStatementExecution {
         return .success(.statement(.batch(slots, consumed: consumed)), nil)
     }
 
-    private static func slot(
-        _ response: OperationOutcome,
-        _ request: Request
+    private static func makeStatementResult(
+        from response: OperationOutcome,
+        for request: Request
     ) -> (BatchStatementResult, ConsumedCapacity?) {
         switch response {
         case .success(.getItem(let found), _):
@@ -194,7 +194,7 @@ struct BatchStatementExecution {
         }
     }
 
-    private static func add(_ share: ConsumedCapacity, to consumed: inout [ConsumedCapacity]) {
+    private static func addCapacity(_ share: ConsumedCapacity, to consumed: inout [ConsumedCapacity]) {
         guard let index = consumed.firstIndex(where: { $0.table == share.table }) else {
             return consumed.append(share)
         }
@@ -209,8 +209,8 @@ extension ServiceError {
         "EXISTS can only be used in ExecuteTransaction write requests."
     )
 
-    static func keyChange(_ name: [UInt8]) -> ServiceError {
-        .invalid(
+    static func cannotUpdateKey(_ name: [UInt8]) -> ServiceError {
+        .invalidParameter(
             "Cannot update attribute \(String(decoding: name, as: UTF8.self)). "
                 + "This attribute is part of the key"
         )
@@ -231,15 +231,15 @@ extension ItemWrite {
         switch self.action {
         case .put(let item): values = item
         case .update:
-            guard let plan = try? ItemPlan(self), case .update(let update?) = plan.action,
+            guard let plan = try? ItemOperationPlan(self), case .update(let update?) = plan.action,
                 let assigned = update.assignedValues
             else { return nil }
             values = assigned
         case .delete, .check: return nil
         }
         do throws(IndexKeyError) {
-            for index in options.globals { try index.definition.check(values) }
-            for index in options.locals { try index.check(values) }
+            for index in options.globals { try index.definition.validateKeys(of: values) }
+            for index in options.locals { try index.validateKeys(of: values) }
             return nil
         } catch {
             return .invalidIndexKey(error, isComputed: false, isUpdate: true)
@@ -265,7 +265,7 @@ extension ItemWrite {
 
 extension Statement {
     /// The key attribute that an UPDATE would change.
-    func changedKey(_ schema: KeySchema) -> [UInt8]? {
-        if case .update(let change) = self { change.changedKey(schema) } else { nil }
+    func updatedKeyAttribute(in schema: KeySchema) -> [UInt8]? {
+        if case .update(let change) = self { change.updatedKeyAttribute(schema) } else { nil }
     }
 }

@@ -8,7 +8,7 @@ struct SelectExecution {
     private static let branchesPerPage = 10
 
     private let request: StatementRequest
-    private let source: StatementSource
+    private let source: ResolvedSelectSource
     private var branch: Int
     private var start: Item?
     private var isWaiting = false
@@ -21,7 +21,7 @@ struct SelectExecution {
     private var page = StatementPage(items: [])
     private(set) var response: OperationOutcome?
 
-    init(_ request: StatementRequest, _ source: StatementSource) throws(ServiceError) {
+    init(_ request: StatementRequest, _ source: ResolvedSelectSource) throws(ServiceError) {
         self.request = request
         self.source = source
         let branchCount = source.plan.branches?.count ?? 1
@@ -49,8 +49,8 @@ struct SelectExecution {
         }
         let branch = branches[self.branch]
         if let name = branch.filteredKey {
-            self.stop(
-                by: .validation(
+            self.handleReadError(
+                .validation(
                     "Filter Expression can only contain non-primary key attributes: Primary key "
                         + "attribute: \(String(decoding: name, as: UTF8.self))"
                 )
@@ -58,7 +58,7 @@ struct SelectExecution {
             return nil
         }
         self.isWaiting = true
-        return self.read(branch)
+        return self.makeReadOperation(for: branch)
     }
 
     private var scan: ScanRequest {
@@ -70,13 +70,13 @@ struct SelectExecution {
         return scan
     }
 
-    private func read(_ branch: KeyBranch) -> Operation {
+    private func makeReadOperation(for branch: PlannedKeyLookup) -> Operation {
         let keys = self.source.keys
         let isItem =
             !self.source.isIndex && !self.source.plan.isFiltered
             && (keys.sortKey == nil || branch.sort.isEquality)
         if isItem {
-            var get = GetItemRequest(self.source.selection, key: branch.key(keys))
+            var get = GetItemRequest(self.source.selection, key: branch.makePrimaryKey(keys))
             get.consistentRead = self.request.consistentRead
             get.returnConsumedCapacity = self.request.returnConsumedCapacity
             return .getItem(get)
@@ -95,21 +95,21 @@ struct SelectExecution {
         self.isWaiting = false
         switch response {
         case .success(.getItem(let found), _):
-            let key = self.source.plan.branches?[self.branch].key(self.source.keys)
+            let key = self.source.plan.branches?[self.branch].makePrimaryKey(self.source.keys)
             self.scannedBytes += found.item?.size ?? 0
-            self.add(found.item.map { [$0] } ?? [], counted: 1, found.consumed)
-            self.advanceBranch(lastKey: key)
+            self.addItems(found.item.map { [$0] } ?? [], counted: 1, consumed: found.consumed)
+            self.advanceToNextKeyRead(lastKey: key)
         case .success(.page(let found), _):
             self.scannedBytes += found.scannedBytes
-            self.add(found.items ?? [], counted: found.scannedCount, found.consumed)
-            guard let key = found.lastEvaluatedKey else { return self.advanceBranch(lastKey: nil) }
+            self.addItems(found.items ?? [], counted: found.scannedCount, consumed: found.consumed)
+            guard let key = found.lastEvaluatedKey else { return self.advanceToNextKeyRead(lastKey: nil) }
             self.finishPage(at: self.branch, key: key, lastKey: key)
-        case .failure(let error): self.stop(by: error)
-        case .success, .relayed, .notLeader: self.stop(by: .internalServer)
+        case .failure(let error): self.handleReadError(error)
+        case .success, .relayed, .notLeader: self.handleReadError(.internalServer)
         }
     }
 
-    private mutating func add(_ items: [Item], counted: Int, _ consumed: ConsumedCapacity?) {
+    private mutating func addItems(_ items: [Item], counted: Int, consumed: ConsumedCapacity?) {
         self.page.items += items
         self.countedItems += counted
         self.readCount += 1
@@ -119,7 +119,7 @@ struct SelectExecution {
     private var isAtLimit: Bool { self.request.limit.map { self.countedItems >= $0 } ?? false }
 
     /// Moves on from a key read that is exhausted.
-    private mutating func advanceBranch(lastKey: Item?) {
+    private mutating func advanceToNextKeyRead(lastKey: Item?) {
         precondition(!self.isWaiting, "a SELECT reads one branch at a time")
         self.start = nil
         self.branch += 1
@@ -137,7 +137,7 @@ struct SelectExecution {
     private mutating func finishPage(at branch: Int, key: Item?, lastKey: Item?) {
         precondition(self.readCount > 0, "a page makes progress before it returns a token")
         precondition(!self.isWaiting, "a page ends with no read in flight")
-        self.page.next = StatementPosition(
+        self.page.next = StatementPageCursor(
             fingerprint: self.request.fingerprint,
             branch: branch,
             key: key
@@ -147,7 +147,7 @@ struct SelectExecution {
     }
 
     /// Ends the page before a failed read, or returns the error if it was the page's first read.
-    private mutating func stop(by error: ServiceError) {
+    private mutating func handleReadError(_ error: ServiceError) {
         guard self.readCount > 0 else { return self.response = .failure(error) }
         self.finishPage(at: self.branch, key: self.start, lastKey: nil)
     }
@@ -164,8 +164,8 @@ extension ConsumedCapacity? {
         sum.tableHalfUnits =
             (sum.tableHalfUnits ?? sum.halfUnits) + (other.tableHalfUnits ?? other.halfUnits)
         sum.halfUnits += other.halfUnits
-        Self.add(other.locals, to: &sum.locals)
-        Self.add(other.globals, to: &sum.globals)
+        Self.addIndexCapacity(other.locals, to: &sum.locals)
+        Self.addIndexCapacity(other.globals, to: &sum.globals)
         for share in other.vectors {
             if let position = sum.vectors.firstIndex(where: { $0.index == share.index }) {
                 sum.vectors[position].bytes += share.bytes
@@ -176,7 +176,7 @@ extension ConsumedCapacity? {
         self = sum
     }
 
-    private static func add(_ shares: [IndexCapacity], to sum: inout [IndexCapacity]) {
+    private static func addIndexCapacity(_ shares: [IndexCapacity], to sum: inout [IndexCapacity]) {
         for share in shares {
             if let position = sum.firstIndex(where: { $0.index == share.index }) {
                 sum[position].halfUnits += share.halfUnits

@@ -10,47 +10,47 @@ import Primitives
 /// It issues ordinary operations, which are routed like those of clients, and combines their
 /// responses.
 struct StatementExecution {
-    let origin: Origin
+    let origin: OperationOrigin
     /// The deadline for its operations to find a leader.
     let deadline: Instant
-    private var task: StatementTask
+    private var state: StatementExecutionState
 
     /// Plans a PartiQL request, or throws if it is invalid.
     init(
         _ operation: StatementOperation,
-        _ origin: Origin,
+        _ origin: OperationOrigin,
         deadline: Instant,
         _ table: (String) -> TableRecord?
     ) throws(ServiceError) {
         self.origin = origin
         self.deadline = deadline
-        self.task = try StatementTask(operation, table)
+        self.state = try StatementExecutionState(operation, table)
     }
 
     /// Injects a bug for mutation tests: a write stops checking whether its item exists.
-    mutating func inject(_ bug: Bug) {
-        guard case .write(var write?, let isInsert) = self.task,
+    mutating func injectBug(_ bug: InjectedBug) {
+        guard case .write(var write?, let isInsert) = self.state,
             bug == (isInsert ? .insertReplaces : .updateCreates)
         else { return }
         write.options.condition? += Array(
             " OR attribute_exists(#k0) OR attribute_not_exists(#k0)".utf8
         )
-        self.task = .write(write, isInsert: isInsert)
+        self.state = .write(write, isInsert: isInsert)
     }
 
     /// Returns the operations that can be issued now.
     mutating func nextOperations(now: Instant) -> [(part: Int, operation: Operation)] {
-        self.task.nextOperations(isOverdue: now >= self.deadline)
+        self.state.nextOperations(isOverdue: now >= self.deadline)
     }
 
-    mutating func handleResponse(_ response: OperationOutcome, of part: Int) { self.task.handleResponse(response, of: part) }
+    mutating func handleResponse(_ response: OperationOutcome, ofPart part: Int) { self.state.handleResponse(response, ofPart: part) }
 
     /// The client's response, or nil while operations are in flight.
-    var response: OperationOutcome? { self.task.response }
+    var response: OperationOutcome? { self.state.response }
 }
 
 /// The execution state of each kind of PartiQL request.
-private enum StatementTask {
+private enum StatementExecutionState {
     case write(ItemWrite?, isInsert: Bool)
     case written(OperationOutcome)
     case select(SelectExecution)
@@ -68,7 +68,7 @@ private enum StatementTask {
         case .one(let request):
             switch request.statement {
             case .select(let selection):
-                let source = try StatementSource(
+                let source = try ResolvedSelectSource(
                     selection,
                     table(selection.source.table),
                     isConsistent: request.consistentRead
@@ -76,16 +76,16 @@ private enum StatementTask {
                 self = .select(try SelectExecution(request, source))
             case .exists: throw .existsOutsideTransaction
             case .insert, .update, .delete:
-                let write = try Self.write(request, table(request.statement.table))
+                let write = try Self.translateWrite(request, for: table(request.statement.table))
                 let isInsert = if case .insert = request.statement { true } else { false }
                 self = .write(write, isInsert: isInsert)
             }
         }
     }
 
-    private static func write(
+    private static func translateWrite(
         _ request: StatementRequest,
-        _ table: TableRecord?
+        for table: TableRecord?
     ) throws(ServiceError) -> ItemWrite {
         guard let table else { throw .requestedResourceNotFound }
         var write = try ItemWrite(
@@ -93,7 +93,7 @@ private enum StatementTask {
             table,
             returnsItemOnConditionFailure: request.returnsItemOnConditionFailure
         )
-        if let name = request.statement.changedKey(table.schema) { throw .keyChange(name) }
+        if let name = request.statement.updatedKeyAttribute(in: table.schema) { throw .cannotUpdateKey(name) }
         write.options.returnConsumedCapacity = request.returnConsumedCapacity
         return write
     }
@@ -118,15 +118,15 @@ private enum StatementTask {
         }
     }
 
-    mutating func handleResponse(_ response: OperationOutcome, of part: Int) {
+    mutating func handleResponse(_ response: OperationOutcome, ofPart part: Int) {
         switch consume self {
-        case .write(_, let isInsert): self = .written(Self.page(response, isInsert: isInsert))
+        case .write(_, let isInsert): self = .written(Self.makeWriteResponse(response, isInsert: isInsert))
         case .written(let first): self = .written(first)
         case .select(var select):
             select.handleResponse(response)
             self = .select(select)
         case .batch(var batch):
-            batch.handleResponse(response, of: part)
+            batch.handleResponse(response, ofPart: part)
             self = .batch(batch)
         case .transaction(var transaction):
             transaction.handleResponse(response)
@@ -134,7 +134,7 @@ private enum StatementTask {
         }
     }
 
-    private static func page(_ response: OperationOutcome, isInsert: Bool) -> OperationOutcome {
+    private static func makeWriteResponse(_ response: OperationOutcome, isInsert: Bool) -> OperationOutcome {
         switch response {
         case .success(.itemChanged(let changed), _):
             let page = StatementPage(

@@ -5,7 +5,7 @@ import PartiQL
 import PartitionStore
 
 extension TranslatedClause {
-    fileprivate mutating func append(_ name: [UInt8], _ comparison: String, _ value: AttributeValue)
+    fileprivate mutating func appendComparison(_ name: [UInt8], _ comparison: String, _ value: AttributeValue)
     {
         self.append(name: name)
         self.append(comparison)
@@ -13,25 +13,25 @@ extension TranslatedClause {
     }
 
     /// The key condition of one read by key.
-    fileprivate init(_ branch: KeyBranch, _ keys: KeySchema) {
+    fileprivate init(_ branch: PlannedKeyLookup, _ keys: KeySchema) {
         self.init("k")
-        self.append(keys.partitionKey.name, " = ", branch.partition)
+        self.appendComparison(keys.partitionKey.name, " = ", branch.partition)
         guard let name = keys.sortKey?.name, branch.sort != .all else { return }
         self.append(" AND ")
         switch branch.sort {
         case .all: break
-        case .equal(let value): self.append(name, " = ", value)
-        case .less(let value): self.append(name, " < ", value)
-        case .lessOrEqual(let value): self.append(name, " <= ", value)
-        case .greater(let value): self.append(name, " > ", value)
-        case .greaterOrEqual(let value): self.append(name, " >= ", value)
+        case .equal(let value): self.appendComparison(name, " = ", value)
+        case .less(let value): self.appendComparison(name, " < ", value)
+        case .lessOrEqual(let value): self.appendComparison(name, " <= ", value)
+        case .greater(let value): self.appendComparison(name, " > ", value)
+        case .greaterOrEqual(let value): self.appendComparison(name, " >= ", value)
         case .between(let low, let high):
-            self.append(name, " BETWEEN ", low)
+            self.appendComparison(name, " BETWEEN ", low)
             self.append(" AND ")
             self.append(value: high)
         case .beginsWith(let value):
             self.append("begins_with(")
-            self.append(name, ", ", value)
+            self.appendComparison(name, ", ", value)
             self.append(")")
         }
     }
@@ -48,7 +48,7 @@ extension GetItemRequest {
 }
 
 extension QueryRequest {
-    init(_ selection: SelectStatement, _ plan: ReadPlan, _ branch: KeyBranch, _ keys: KeySchema) {
+    init(_ selection: SelectStatement, _ plan: ReadPlan, _ branch: PlannedKeyLookup, _ keys: KeySchema) {
         let condition = TranslatedClause(branch, keys)
         let filter = plan.isFiltered ? selection.condition?.clause : nil
         self.init(table: selection.source.table, keyCondition: condition.text)
@@ -85,11 +85,11 @@ extension ItemWrite {
         let schema = table.schema
         switch statement {
         case .insert(let insertion):
-            try insertion.check(schema)
+            try insertion.validateKey(against: schema)
             self.init(table: insertion.table, action: .put(insertion.item))
             self.setExistenceCondition("attribute_not_exists", schema)
         case .update(let change):
-            let (key, isConditional) = try change.key(schema)
+            let (key, isConditional) = try change.extractPrimaryKey(schema)
             self.init(table: change.table, action: .update(key: key, change.update?.text))
             if isConditional, let condition = change.condition {
                 self.options.condition = condition.clause.text
@@ -99,8 +99,8 @@ extension ItemWrite {
             }
             self.options.returnValues = ReturnValues(change.returning)
         case .delete(let change):
-            try change.checkDeletion()
-            let (key, isConditional) = try change.key(schema)
+            try change.checkDeleteReturning()
+            let (key, isConditional) = try change.extractPrimaryKey(schema)
             self.init(table: change.table, action: .delete(key: key))
             if isConditional, let condition = change.condition {
                 self.setExistenceCondition("attribute_not_exists", schema, condition.clause)
@@ -135,7 +135,7 @@ extension ItemWrite {
 }
 
 extension ReturnValues {
-    fileprivate init(_ returning: Returning?) {
+    fileprivate init(_ returning: ReturningClause?) {
         switch returning {
         case nil: self = .none
         case .allOld: self = .allOld

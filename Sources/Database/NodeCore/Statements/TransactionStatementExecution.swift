@@ -23,10 +23,10 @@ struct TransactionStatementExecution {
     ) throws(ServiceError) {
         var validator = TransactionStatementValidator()
         for (position, member) in request.members.enumerated() {
-            try validator.validate(member, at: position, table)
+            try validator.validateStatement(member, at: position, table)
         }
-        try validator.checkReasons()
-        try Self.checkSize(validator.writes)
+        try validator.throwIfCancelled()
+        try Self.checkTotalSize(validator.writes)
         self.projections = validator.projections
         self.inserts = validator.inserts
         if validator.hasReads {
@@ -40,7 +40,7 @@ struct TransactionStatementExecution {
         }
     }
 
-    private static func checkSize(_ writes: [ItemWrite]) throws(ServiceError) {
+    private static func checkTotalSize(_ writes: [ItemWrite]) throws(ServiceError) {
         let total = writes.reduce(0) { total, write in
             let values = write.options.bindings.values ?? []
             return values.reduce(total + write.key.size) {
@@ -91,20 +91,20 @@ private struct TransactionStatementValidator {
     /// The cancellation reasons, which are reported only if all statements pass validation.
     private var reasons: [CancellationReason] = []
 
-    mutating func validate(
-        _ member: StatementMember,
+    mutating func validateStatement(
+        _ member: BatchedStatement,
         at position: Int,
         _ table: (String) -> TableRecord?
     ) throws(ServiceError) {
         guard let statement = member.statement else {
             let rejection = member.rejection ?? .internalServer
-            throw member.isParameterRejected ? rejection : rejection.forStatement(at: position)
+            throw member.isParameterRejected ? rejection : rejection.withStatementPosition(position)
         }
         let record = table(statement.table)
         do throws(ServiceError) {
-            try self.checkForm(statement, isKnown: record != nil)
+            try self.checkSupportedClauses(statement, tableExists: record != nil)
         } catch {
-            throw error.forStatement(at: position)
+            throw error.withStatementPosition(position)
         }
         var reason = CancellationReason(
             .resourceNotFound,
@@ -112,9 +112,9 @@ private struct TransactionStatementValidator {
         )
         if let record {
             do throws(ServiceError) {
-                reason = try self.add(statement, member, record, at: position) ?? .none
+                reason = try self.translateStatement(statement, member, record, at: position) ?? .none
             } catch {
-                throw error.forStatement(at: position)
+                throw error.withStatementPosition(position)
             }
         }
         self.reasons.append(reason)
@@ -127,11 +127,11 @@ private struct TransactionStatementValidator {
         }
     }
 
-    private func checkForm(_ statement: Statement, isKnown: Bool) throws(ServiceError) {
+    private func checkSupportedClauses(_ statement: Statement, tableExists: Bool) throws(ServiceError) {
         switch statement {
         case .select(let selection):
             if let rejection = selection.deferredError { throw ServiceError(rejection) }
-            if selection.source.index != nil, isKnown {
+            if selection.source.index != nil, tableExists {
                 throw .validation("Reads on indices are not supported within transactions.")
             }
         case .exists(let selection):
@@ -140,9 +140,9 @@ private struct TransactionStatementValidator {
                 throw .validation("Operations on indices are not supported in transactions")
             }
         case .update(let change), .delete(let change):
-            guard change.returning != nil, isKnown else { return }
+            guard change.returning != nil, tableExists else { return }
             do throws(StatementError) {
-                if case .delete = statement { try change.checkDeletion() }
+                if case .delete = statement { try change.checkDeleteReturning() }
             } catch {
                 throw ServiceError(error)
             }
@@ -152,9 +152,9 @@ private struct TransactionStatementValidator {
     }
 
     /// Translates a statement, and returns a reason if it cancels the transaction.
-    private mutating func add(
+    private mutating func translateStatement(
         _ statement: Statement,
-        _ member: StatementMember,
+        _ member: BatchedStatement,
         _ table: TableRecord,
         at position: Int
     ) throws(ServiceError) -> CancellationReason? {
@@ -168,7 +168,7 @@ private struct TransactionStatementValidator {
                 guard error.isKeyTypeMismatch else { throw ServiceError(error) }
                 return .schemaMismatch
             }
-            guard let key = plan.singleItemBranch(keys: schema)?.key(schema) else {
+            guard let key = plan.singleItemLookup(keys: schema)?.makePrimaryKey(schema) else {
                 throw .validation(
                     "Select statements within ExecuteTransaction must specify the primary key in "
                         + "the where clause."
@@ -177,7 +177,7 @@ private struct TransactionStatementValidator {
             self.gets.append(TransactGet(table: selection.source.table, key: key))
             self.projections.append(try selection.list.map(ProjectionExpression.init(preservingPaths:)))
         case .exists(let selection):
-            guard let (key, isConditional) = try? selection.condition?.key(schema), isConditional
+            guard let (key, isConditional) = try? selection.condition?.extractPrimaryKey(schema), isConditional
             else {
                 throw .validation(
                     "EXISTS() must contain a single item read with additional condition"
@@ -196,21 +196,21 @@ private struct TransactionStatementValidator {
                     )
                 )
             } catch {
-                return try Self.reason(error, statement, schema)
+                return try Self.cancellationReason(for: error, in: statement, schema: schema)
             }
             if case .insert = statement { self.inserts.append(position) }
-            if let name = statement.changedKey(schema) {
-                return .init(.validationError, ServiceError.keyChange(name).message)
+            if let name = statement.updatedKeyAttribute(in: schema) {
+                return .init(.validationError, ServiceError.cannotUpdateKey(name).message)
             }
         }
         return nil
     }
 
     /// Converts an error in a write's key to a cancellation reason.
-    private static func reason(
-        _ error: StatementError,
-        _ statement: Statement,
-        _ schema: KeySchema
+    private static func cancellationReason(
+        for error: StatementError,
+        in statement: Statement,
+        schema: KeySchema
     ) throws(ServiceError) -> CancellationReason {
         guard case .insert(let insertion) = statement else {
             guard !error.message.hasPrefix("Key value must be") else { throw ServiceError(error) }
@@ -224,7 +224,7 @@ private struct TransactionStatementValidator {
         return .init(.validationError, error.message)
     }
 
-    func checkReasons() throws(ServiceError) {
+    func throwIfCancelled() throws(ServiceError) {
         guard self.reasons.contains(where: { $0.code != .none }) else { return }
         throw .transactionCancelled(self.reasons)
     }
@@ -238,7 +238,7 @@ extension CancellationReason {
 }
 
 extension ServiceError {
-    fileprivate func forStatement(at position: Int) -> ServiceError {
+    fileprivate func withStatementPosition(_ position: Int) -> ServiceError {
         guard self.kind == .validation else { return self }
         return .validation("Validation failed in TransactStatements[\(position)]: \(self.message)")
     }

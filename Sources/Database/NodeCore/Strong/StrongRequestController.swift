@@ -18,8 +18,8 @@ import Throttling
 struct StrongRequestController {
     /// A request in a form that can be routed again.
     enum Request {
-        case operation(Operation, Origin, retryUntil: Instant)
-        case work(PartitionWork, PartitionID, WorkOrigin)
+        case operation(Operation, OperationOrigin, retryUntil: Instant)
+        case work(PartitionWork, PartitionID, PartitionWorkOrigin)
     }
 
     /// The node's next step for a request.
@@ -37,7 +37,7 @@ struct StrongRequestController {
         var index: LogIndex
     }
 
-    private var waiting = SlotTable<Request>()
+    private var waiting = SlotMap<Request>()
     private var fencedReads: [FencedRead] = []
     /// Set while a read whose fence was applied is routed again.
     var isFenced = false
@@ -47,7 +47,7 @@ struct StrongRequestController {
     // MARK: Submitting
 
     /// Returns whether a consistent read must first submit a fence, and consumes `isFenced`.
-    mutating func needsFence(forReadOf group: PartitionReplica, _ bug: Bug?) -> Bool {
+    mutating func needsFence(forReadOf group: PartitionReplica, _ bug: InjectedBug?) -> Bool {
         guard group.isStrong, bug != .strongReadStaysLocal else { return false }
         defer { self.isFenced = false }
         return !self.isFenced
@@ -56,73 +56,73 @@ struct StrongRequestController {
     /// Submits a write, or the fence of a read, to the shared log.
     ///
     /// - Returns: The action for a request that was not accepted, or nil.
-    mutating func submit(
+    mutating func submitToSharedLog(
         _ request: Request,
         _ group: PartitionReplica,
         _ admission: inout AdmissionController,
         _ catalog: Catalog,
-        _ turn: inout Turn
+        _ turn: inout EventLoopContext
     ) -> Action? {
         guard group.acceptsSubmissions, !group.isTransferringLeadership,
-            let position = catalog.position(of: group.home)
+            let position = catalog.tablePosition(of: group.tableOrIndex)
         else { return .retry(request, isFenced: false) }
-        let (keys, writes) = request.writes(catalog.tables[position].schema)
-        var content = Submission.Content.fence
+        let (keys, writes) = request.extractWrites(schema: catalog.tables[position].schema)
+        var content = SharedLogSubmission.Content.fence
         if let first = keys.first {
-            if let rejection = admission.rejection(.write, at: first, group, catalog, now: turn.now) {
-                let result = admission.reject(keys, rejection, group)
-                return request.rejection(ServiceError(rejection.throttle), result)
+            if let rejection = admission.findRejection(.write, at: first, group, catalog, now: turn.now) {
+                let result = admission.throttleKeys(keys, rejection, group)
+                return request.makeRejection(error: ServiceError(rejection.throttle), result: result)
             }
             let indexes = catalog.tables[position].options.globals.map(\.definition)
-            let body = SharedEntryBody(writes: writes, indexes: indexes).encoded
+            let body = SharedLogEntryBody(writes: writes, indexes: indexes).encoded
             guard body.count <= QuorumLimits.entryBytesMax else {
-                return request.rejection(
-                    .validation("Request size exceeded the maximum allowed size"),
-                    .failed
+                return request.makeRejection(
+                    error: .validation("Request size exceeded the maximum allowed size"),
+                    result: .failed
                 )
             }
             content = .writes(keys: keys.map(\.bytes), body: body)
         }
-        group.submit(content, WaiterTicket(self.waiting.insert(request)), &turn)
+        group.submitToSharedLog(content, ticket: PendingResponseID(self.waiting.insert(request)), &turn)
         return nil
     }
 
-    mutating func handleRejection(_ ticket: WaiterTicket, _ rejection: SubmissionRejection) -> Action {
+    mutating func handleRejection(_ ticket: PendingResponseID, _ rejection: SubmissionRejection) -> Action {
         let request = self.waiting.remove(ticket.number)!
         switch rejection {
         // In a batch, the writes are returned as unprocessed, as for a transaction conflict.
-        case .conflict: return request.rejection(.replicatedWriteConflict, .written(count: 0, []))
-        case .overloaded: return request.rejection(ServiceError(.backlogFull), .failed)
-        case .unavailable: return request.rejection(.noQuorum, .failed)
-        case .unknown: return request.rejection(.noQuorum, request.isRead ? .failed : .unknown)
+        case .conflict: return request.makeRejection(error: .replicatedWriteConflict, result: .written(count: 0, []))
+        case .overloaded: return request.makeRejection(error: ServiceError(.backlogFull), result: .failed)
+        case .unavailable: return request.makeRejection(error: .noQuorum, result: .failed)
+        case .unknown: return request.makeRejection(error: .noQuorum, result: request.isRead ? .failed : .unknown)
         }
     }
 
     // MARK: Applying
 
     /// Executes committed shared log entries while the partition's own log has space.
-    mutating func applyCommitted(
+    mutating func applyCommittedEntries(
         _ group: PartitionReplica,
         _ admission: inout AdmissionController,
         _ catalog: Catalog,
-        _ turn: inout Turn
+        _ turn: inout EventLoopContext
     ) -> [Action] {
         var actions: [Action] = []
         while let entry = group.nextSharedEntry {
             let isOver = !group.appliesSharedWrites
             var done: [SharedLogWrite] = []
             if !isOver, let submission = entry.submission {
-                guard let all = SharedLogWrite.execute(submission, group, &admission, catalog, &turn)
+                guard let all = SharedLogWrite.executeEntry(submission, group, &admission, catalog, &turn)
                 else { break }
                 done = all
             }
-            for ticket in group.finishSharedEntry(entry, &turn) {
+            for ticket in group.markSharedEntryApplied(entry, &turn) {
                 let request = self.waiting.remove(ticket.number)!
                 if isOver {
                     actions.append(.retry(request, isFenced: false))
                 } else if !request.isRead {
                     let index = group.lastUnflushedWrite.flatMap { $0 > group.applied ? $0 : nil }
-                    actions.append(.respond(request.response(done), after: index))
+                    actions.append(.respond(request.makeResponse(for: done), after: index))
                 } else if let index = group.lastUnflushedWrite {
                     self.fencedReads.append(
                         FencedRead(request: request, group: group, index: index)
@@ -161,7 +161,7 @@ extension StrongRequestController.Request {
     }
 
     /// Returns the request's writes, or a prefix of them for a large batch.
-    fileprivate func writes(_ schema: KeySchema) -> (keys: [ItemKey], [ItemWrite]) {
+    fileprivate func extractWrites(schema: KeySchema) -> (keys: [ItemKey], [ItemWrite]) {
         switch self {
         case .operation(.write(let write), _, _):
             guard let key = try? ItemKey(schema, from: write.key) else {
@@ -187,17 +187,17 @@ extension StrongRequestController.Request {
         }
     }
 
-    func rejection(_ error: ServiceError, _ result: WorkResult) -> StrongRequestController.Action {
+    func makeRejection(error: ServiceError, result: PartitionWorkResult) -> StrongRequestController.Action {
         switch self {
         case .operation(_, let origin, _): .respond(.rejection(origin, error), after: nil)
         case .work(_, _, let origin): .respond(.work(origin, result), after: nil)
         }
     }
 
-    fileprivate func response(_ done: [SharedLogWrite]) -> PendingResponse {
+    fileprivate func makeResponse(for done: [SharedLogWrite]) -> PendingResponse {
         switch self {
         case .operation(_, let origin, _):
-            return done.first?.response(to: origin) ?? .rejection(origin, .internalServer)
+            return done.first?.makeResponse(to: origin) ?? .rejection(origin, .internalServer)
         case .work(let work, _, let origin):
             guard case .write(_, _, isCounted: true) = work else {
                 return .work(origin, .written(count: done.count, []))

@@ -11,49 +11,49 @@ extension PartitionReplica {
     /// Executes one step of a transaction.
     ///
     /// With a `throttle`, nothing is prepared, but an idempotent retry is still recognized.
-    func perform(_ work: TransactionWork, throttle: Throttle? = nil, _ turn: inout Turn)
-        -> WorkReply
+    func executeTransactionStep(_ work: TransactionWork, throttle: ThrottlingReason? = nil, _ turn: inout EventLoopContext)
+        -> PartitionReply
     {
-        guard self.admits(work) else { return .notLeader }
-        do throws(WorkFailure) {
+        guard self.allowsTransactionStep(work) else { return .notLeader }
+        do throws(PartitionWorkError) {
             switch work {
-            case .prepare(let work): return try self.prepare(work, throttle, &turn)
-            case .commit(let id, let writes, let note, let decidedAt):
-                return try self.commit(id, writes: writes, note: note, decidedAt: decidedAt, &turn)
+            case .prepare(let work): return try self.prepareTransaction(work, throttle: throttle, &turn)
+            case .commit(let id, let writes, let details, let decidedAt):
+                return try self.commitTransaction(id, writes: writes, details: details, decidedAt: decidedAt, &turn)
             case .cancel(let id):
-                let last = try self.cancel(id, isOnRecord: false, &turn)
-                return self.reply(.cancelled, after: last, turn)
+                let last = try self.cancelTransaction(id, recordsDecision: false, &turn)
+                return self.makeTransactionReply(.cancelled, after: last, turn)
             case .resolve(let ids):
                 var last: LogIndex?
                 var decided: [DecidedTransaction] = []
                 for id in ids { decided.append(try self.resolveTransaction(id, lastIndex: &last, &turn)) }
-                return self.reply(.resolved(decided), after: last, turn)
+                return self.makeTransactionReply(.resolved(decided), after: last, turn)
             case .applyDecisions(let decided):
-                return self.reply(.done, after: try self.applyDecisions(decided, &turn), turn)
+                return self.makeTransactionReply(.done, after: try self.applyCommitDecisions(decided, &turn), turn)
             case .deleteRecords(let ids):
-                let last = try self.propose([self.proposal(forgetting: ids)], &turn)
-                return self.reply(.done, after: last, turn)
+                let last = try self.proposeAll([self.makeProposal(deletingDecisions: ids)], &turn)
+                return self.makeTransactionReply(.done, after: last, turn)
             case .read(let keys, let returnsItems):
                 return try self.readTransactionItems(at: keys, returnsItems: returnsItems, &turn)
             case .claimToken(let use, let id):
                 // No lease is needed, because correctness does not depend on the token being
                 // unused.
-                let holder = try self.tokenOwner(of: use, by: id, turn)
-                return WorkReply(.transaction(.token(fingerprint: holder)))
+                let holder = try self.claimRequestToken(use, by: id, turn)
+                return PartitionReply(.transaction(.token(fingerprint: holder)))
             case .releaseToken(let use, let id):
-                self.releaseToken(use, by: id)
-                return WorkReply(.transaction(.done))
+                self.releaseIdempotencyToken(use, by: id)
+                return PartitionReply(.transaction(.done))
             case .recordToken(let use, let id):
                 self.markTokenUsed(use, by: id)
-                return WorkReply(.transaction(.done))
+                return PartitionReply(.transaction(.done))
             }
         } catch {
-            return WorkReply(error, &turn)
+            return PartitionReply(error, &turn)
         }
     }
 
     /// Returns whether work is allowed; a closing partition only finishes existing transactions.
-    private func admits(_ work: TransactionWork) -> Bool {
+    private func allowsTransactionStep(_ work: TransactionWork) -> Bool {
         switch work {
         case .prepare(let work): self.acceptsWrites && (work.isOnePhase || !self.lineage.isDraining)
         case .read, .claimToken, .releaseToken, .recordToken: self.acceptsWrites
@@ -65,36 +65,36 @@ extension PartitionReplica {
     ///
     /// Without an entry, the result depends on the latest state, so it requires the leader lease
     /// and waits for all proposed entries.
-    private func reply(
+    private func makeTransactionReply(
         _ result: TransactionResult,
         after entry: LogIndex? = nil,
-        _ turn: Turn
-    ) -> WorkReply {
-        if let entry { return WorkReply(.transaction(result), .applied(entry)) }
+        _ turn: EventLoopContext
+    ) -> PartitionReply {
+        if let entry { return PartitionReply(.transaction(result), .applied(entry)) }
         guard self.hasLeaderLease(turn.peers, now: turn.now) else { return .notLeader }
         let isLatest = self.applied.value >= self.lastProposed
-        return WorkReply(.transaction(result), isLatest ? .none : .dependsOn(self.lastProposed))
+        return PartitionReply(.transaction(result), isLatest ? .none : .dependsOn(self.lastProposed))
     }
 
     // MARK: Prepare and commit
 
-    private func prepare(_ work: PrepareWork, _ throttle: Throttle?, _ turn: inout Turn)
-        throws(WorkFailure) -> WorkReply
+    private func prepareTransaction(_ work: PrepareRequest, throttle: ThrottlingReason?, _ turn: inout EventLoopContext)
+        throws(PartitionWorkError) -> PartitionReply
     {
-        guard self.home == work.table, let share = self.transactionShare(of: work) else {
-            return WorkReply(.failed)
+        guard self.tableOrIndex == work.table, let share = self.resolveTransactionKeys(of: work) else {
+            return PartitionReply(.failed)
         }
         // If this partition owns the token, claim it to detect concurrent requests with other
         // parameters.
         if let use = work.token, self.partition.range.contains(KeyBoundary(use.placementHash)) {
-            let holder = try self.tokenOwner(of: use, by: work.transaction.id, turn)
+            let holder = try self.claimRequestToken(use, by: work.transaction.id, turn)
             guard holder == use.fingerprint else {
-                return WorkReply(.transaction(.token(fingerprint: holder)))
+                return PartitionReply(.transaction(.token(fingerprint: holder)))
             }
         }
-        let decided: PrepareEvaluation
+        let decided: TransactionPrepareResult
         do throws(StoreError) {
-            decided = try self.evaluate(share, &turn)
+            decided = try self.evaluatePrepare(share, &turn)
         } catch {
             throw .store(error)
         }
@@ -104,50 +104,50 @@ extension PartitionReplica {
             guard let throttle, self.hasLeaderLease(turn.peers, now: turn.now) else {
                 return .notLeader
             }
-            return WorkReply(.throttled(throttle))
+            return PartitionReply(.throttled(throttle))
         case .proposals(let proposals, let outcomes):
             let table = self.partition.descriptor
             let responses = zip(outcomes, share.actions).map { TransactionActionResult($0, of: $1, table) }
             let last: LogIndex?
-            do throws(WorkFailure) {
-                last = try self.propose(proposals, &turn)
+            do throws(PartitionWorkError) {
+                last = try self.proposeAll(proposals, &turn)
             } catch {
                 // Make the client back off instead of retrying on an overloaded node.
                 guard case .overloaded = error else { throw error }
                 let busy = work.actions.map {
                     TransactionActionResult(.rejected(.tooManyIntents), to: $0.write)
                 }
-                return WorkReply(.transaction(.rejected(busy)))
+                return PartitionReply(.transaction(.rejected(busy)))
             }
-            return self.reply(.prepared(responses), after: last, turn)
+            return self.makeTransactionReply(.prepared(responses), after: last, turn)
         case .rejected(let verdicts, let dependsOn):
             var responses = zip(verdicts, work.actions).map { TransactionActionResult($0, to: $1.write) }
             responses.omitItems(beyond: NodeLimits.transactionBytes)
             // A rejection is a consistent read, so it requires the lease.
             guard self.hasLeaderLease(turn.peers, now: turn.now) else { return .notLeader }
-            return WorkReply(
+            return PartitionReply(
                 .transaction(.rejected(responses)),
                 dependsOn.map { .dependsOn($0) } ?? .none
             )
         case .tokenUsed(let record, let isRunning):
-            return self.reply(.tokenUsed(record, isRunning: isRunning), turn)
-        case .cancelled: return self.reply(.cancelled, turn)
-        case .tooLarge: return WorkReply(.transaction(.tooLarge))
+            return self.makeTransactionReply(.tokenUsed(record, isRunning: isRunning), turn)
+        case .cancelled: return self.makeTransactionReply(.cancelled, turn)
+        case .tooLarge: return PartitionReply(.transaction(.tooLarge))
         }
     }
 
     /// Resolves the work's keys, or returns nil if they are invalid for this partition.
-    private func transactionShare(of work: PrepareWork) -> TransactionShare? {
+    private func resolveTransactionKeys(of work: PrepareRequest) -> PartitionSubtransaction? {
         guard self.partition.descriptor.entriesOf == nil else { return nil }
         var actions: [WriteRequest] = []
         for action in work.actions {
-            guard let key = try? action.key(self.partition.descriptor.schema),
+            guard let key = try? action.validatedKey(for: self.partition.descriptor.schema),
                 self.partition.range.contains(key.bytes),
                 !actions.contains(where: { $0.key == key })
             else { return nil }
-            actions.append(action.request(key))
+            actions.append(action.makeWriteRequest(for: key))
         }
-        return TransactionShare(
+        return PartitionSubtransaction(
             work.transaction,
             home: work.home,
             token: work.token,
@@ -156,43 +156,43 @@ extension PartitionReplica {
         )
     }
 
-    private func commit(
+    private func commitTransaction(
         _ id: TransactionID,
         writes: UInt8?,
-        note: CommitDetails?,
+        details: TransactionCommitInfo?,
         decidedAt: WallTime?,
-        _ turn: inout Turn
-    ) throws(WorkFailure) -> WorkReply {
+        _ turn: inout EventLoopContext
+    ) throws(PartitionWorkError) -> PartitionReply {
         let bug = turn.settings.bug
-        let kept = bug == .decisionUnsaved ? nil : note
-        var at = note == nil ? nil : turn.clocks.unskewed
-        let left = try self.evaluateCommit(id, writes: writes, note: kept, decidedAt: at ?? decidedAt, &turn)
+        let kept = bug == .decisionUnsaved ? nil : details
+        var at = details == nil ? nil : turn.clocks.unskewed
+        let left = try self.evaluateCommit(id, writes: writes, details: kept, decidedAt: at ?? decidedAt, &turn)
         if case .proposals(let proposals, let timestamps) = left {
-            let last = try self.propose(proposals, &turn)
-            return self.reply(.committed(timestamps, at: at), after: last, turn)
+            let last = try self.proposeAll(proposals, &turn)
+            return self.makeTransactionReply(.committed(timestamps, at: at), after: last, turn)
         }
         // The home partition removes intents only with a decision. Other partitions also roll
         // theirs back if they find the home partition's table deleted.
         if bug != .decidedTwice {
-            let decision = try self.readDecision(on: id, turn)
+            let decision = try self.readCommitDecision(on: id, turn)
             let isCommitted = decision?.isCommitted
             at = decision?.at.wall
             let isRolledBack = isCommitted == false && bug != .liftedTakenForDone
-            if isRolledBack || isCommitted != true && note != nil {
-                return self.reply(.cancelled, turn)
+            if isRolledBack || isCommitted != true && details != nil {
+                return self.makeTransactionReply(.cancelled, turn)
             }
         }
-        return self.reply(.committed([], at: at), turn)
+        return self.makeTransactionReply(.committed([], at: at), turn)
     }
 
     /// Rolls back a transaction's intents, and returns the proposed entry if one was needed.
-    private func cancel(
+    private func cancelTransaction(
         _ id: TransactionID,
-        isOnRecord: Bool,
-        _ turn: inout Turn
-    ) throws(WorkFailure) -> LogIndex? {
-        let proposal = self.evaluate(cancelling: id, isOnRecord: isOnRecord, turn)
-        return try self.propose(proposal.map { [$0] } ?? [], &turn)
+        recordsDecision: Bool,
+        _ turn: inout EventLoopContext
+    ) throws(PartitionWorkError) -> LogIndex? {
+        let proposal = self.evaluateRollback(id, recordsAbort: recordsDecision, turn)
+        return try self.proposeAll(proposal.map { [$0] } ?? [], &turn)
     }
 
     /// Returns a transaction's outcome on its home partition, cancelling it if it is undecided.
@@ -201,44 +201,44 @@ extension PartitionReplica {
     private func resolveTransaction(
         _ id: TransactionID,
         lastIndex last: inout LogIndex?,
-        _ turn: inout Turn
-    ) throws(WorkFailure) -> DecidedTransaction {
-        let decision = try self.readDecision(on: id, turn)
+        _ turn: inout EventLoopContext
+    ) throws(PartitionWorkError) -> DecidedTransaction {
+        let decision = try self.readCommitDecision(on: id, turn)
         let settled = DecidedTransaction(
             id,
             isCommitted: decision?.isCommitted ?? false,
             writes: decision?.writes,
-            at: decision?.isCommitted == true ? decision?.at.wall : nil
+            committedAt: decision?.isCommitted == true ? decision?.at.wall : nil
         )
         if decision == nil {
-            last = try self.cancel(id, isOnRecord: true, &turn) ?? last
+            last = try self.cancelTransaction(id, recordsDecision: true, &turn) ?? last
         } else {
-            last = try self.applyDecisions([settled], &turn) ?? last
+            last = try self.applyCommitDecisions([settled], &turn) ?? last
         }
         return settled
     }
 
     /// Commits or rolls back the intents of decided transactions, and returns the last proposed
     /// entry.
-    private func applyDecisions(
+    private func applyCommitDecisions(
         _ transactions: [DecidedTransaction],
-        _ turn: inout Turn
-    ) throws(WorkFailure) -> LogIndex? {
+        _ turn: inout EventLoopContext
+    ) throws(PartitionWorkError) -> LogIndex? {
         var last: LogIndex?
         for transaction in transactions {
             guard transaction.isCommitted else {
-                last = try self.cancel(transaction.id, isOnRecord: false, &turn) ?? last
+                last = try self.cancelTransaction(transaction.id, recordsDecision: false, &turn) ?? last
                 continue
             }
             let left = try self.evaluateCommit(
                 transaction.id,
                 writes: transaction.writes,
-                note: nil,
-                decidedAt: transaction.at,
+                details: nil,
+                decidedAt: transaction.committedAt,
                 &turn
             )
             if case .proposals(let proposals, _) = left {
-                last = try self.propose(proposals, &turn) ?? last
+                last = try self.proposeAll(proposals, &turn) ?? last
             }
         }
         return last
@@ -247,15 +247,15 @@ extension PartitionReplica {
     private func evaluateCommit(
         _ id: TransactionID,
         writes: UInt8?,
-        note: CommitDetails?,
+        details: TransactionCommitInfo?,
         decidedAt: WallTime?,
-        _ turn: inout Turn
-    ) throws(WorkFailure) -> IntentResolution {
+        _ turn: inout EventLoopContext
+    ) throws(PartitionWorkError) -> IntentResolution {
         do throws(StoreError) {
-            return try self.evaluate(
-                committing: id,
+            return try self.evaluateIntentCommit(
+                id,
                 writes: writes,
-                note,
+                details: details,
                 decidedAt: decidedAt,
                 &turn
             )
@@ -266,24 +266,24 @@ extension PartitionReplica {
 
     // MARK: Reading
 
-    private func readDecision(
+    private func readCommitDecision(
         on id: TransactionID,
-        _ turn: Turn
-    ) throws(WorkFailure) -> TransactionDecision? {
+        _ turn: EventLoopContext
+    ) throws(PartitionWorkError) -> TransactionDecision? {
         do throws(StoreError) {
-            return try self.decision(on: id, turn)
+            return try self.transactionDecision(for: id, turn)
         } catch {
             throw .store(error)
         }
     }
 
-    private func tokenOwner(
-        of use: TokenUse,
+    private func claimRequestToken(
+        _ use: IdempotencyTokenUse,
         by id: TransactionID,
-        _ turn: Turn
-    ) throws(WorkFailure) -> UInt64 {
+        _ turn: EventLoopContext
+    ) throws(PartitionWorkError) -> UInt64 {
         do throws(StoreError) {
-            return try self.claimToken(use, by: id, turn)
+            return try self.claimIdempotencyToken(use, by: id, turn)
         } catch {
             throw .store(error)
         }
@@ -292,12 +292,12 @@ extension PartitionReplica {
     private func readTransactionItems(
         at keys: [[UInt8]],
         returnsItems: Bool,
-        _ turn: inout Turn
-    ) throws(WorkFailure) -> WorkReply {
+        _ turn: inout EventLoopContext
+    ) throws(PartitionWorkError) -> PartitionReply {
         guard self.canServeConsistentReads(turn.peers, now: turn.now) else { return .notLeader }
         let found: [TransactionalItemRead?]?
         do throws(StoreError) {
-            found = try self.observeItems(
+            found = try self.readVersionedItems(
                 at: keys.map { ItemKey(trusted: $0) },
                 bytesMax: NodeLimits.transactionBytes,
                 &turn
@@ -305,11 +305,11 @@ extension PartitionReplica {
         } catch {
             throw .store(error)
         }
-        guard var observations = found else { return WorkReply(.transaction(.oversized)) }
+        guard var observations = found else { return PartitionReply(.transaction(.oversized)) }
         for index in observations.indices {
             observations[index]?.origin = nil
             if !returnsItems { observations[index]?.image = nil }
         }
-        return WorkReply(.transaction(.observations(observations)))
+        return PartitionReply(.transaction(.observations(observations)))
     }
 }

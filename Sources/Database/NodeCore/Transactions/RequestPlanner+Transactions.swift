@@ -12,15 +12,15 @@ import RaftGroups
 extension RequestPlanner {
     static func planTransactWrite(
         _ request: TransactWriteItemsRequest,
-        _ origin: Origin,
+        _ origin: OperationOrigin,
         _ retryUntil: Instant, _ context: inout NodeContext
     ) -> RouteAction {
         do throws(ServiceError) {
             if context.features.hasStrongTables {
                 try context.catalog.rejectStrongTables(request.actions.map(\.table))
             }
-            var actions: [ActionPlan] = []
-            for action in request.actions { actions.append(try ActionPlan(action)) }
+            var actions: [TransactionActionPlan] = []
+            for action in request.actions { actions.append(try TransactionActionPlan(action)) }
             guard let plan = try TransactionPlan(actions, context.catalog)
             else { return .confirmMissing(.requestedResourceNotFound) }
             // A draining partition accepts no intents, so those on other partitions would be rolled
@@ -31,7 +31,7 @@ extension RequestPlanner {
                 return .park
             }
             let token = request.token.map {
-                TokenUse(token: $0, fingerprint: request.fingerprint)
+                IdempotencyTokenUse(token: $0, fingerprint: request.fingerprint)
             }
             let tokenPartition = token.flatMap {
                 context.catalog.map.partition(of: plan.parts[0].table, for: $0.placementHash)?.id
@@ -44,7 +44,7 @@ extension RequestPlanner {
                 token: token,
                 tokenPartition: tokenPartition,
                 time: context.turn.clocks.nextTimestamp().time,
-                chance: context.turn.random.next(),
+                nonce: context.turn.random.next(),
                 now: context.turn.now,
                 deadline: retryUntil
             )
@@ -57,7 +57,7 @@ extension RequestPlanner {
 
     static func planTransactGet(
         _ request: TransactGetItemsRequest,
-        _ origin: Origin,
+        _ origin: OperationOrigin,
         _ retryUntil: Instant, _ context: inout NodeContext
     ) -> RouteAction {
         do throws(ServiceError) {
@@ -96,8 +96,8 @@ extension TransactWriteItemsRequest {
     var fingerprint: UInt64 {
         var writer = ByteWriter(reserving: 1_024)
         for action in self.actions { action.encode(into: &writer) }
-        writer.u8(self.returnConsumedCapacity.rawValue)
-        writer.bool(self.returnsCollectionSizes)
+        writer.writeU8(self.returnConsumedCapacity.rawValue)
+        writer.writeBool(self.returnsCollectionSizes)
         return XXHash64.hash(writer.bytes)
     }
 }

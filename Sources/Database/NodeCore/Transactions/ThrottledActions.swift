@@ -2,17 +2,17 @@ import DynamoAPI
 
 /// The actions of a transaction for which there was no capacity.
 struct ThrottledActions {
-    private var actions: [(position: Int, throttle: Throttle)] = []
+    private var actions: [(position: Int, throttle: ThrottlingReason)] = []
 
     var isEmpty: Bool { self.actions.isEmpty }
 
-    mutating func add(_ throttle: Throttle, of positions: [Int]) {
+    mutating func recordThrottle(_ throttle: ThrottlingReason, at positions: [Int]) {
         self.actions += positions.map { ($0, throttle) }
     }
 
     /// Returns the client's error: a plain throttle if all actions were throttled, else a
     /// cancellation.
-    func cancellation(beside others: [CancellationReason]) -> ServiceError {
+    func makeCancellationError(merging others: [CancellationReason]) -> ServiceError {
         if let first = self.actions.first, self.actions.count == others.count {
             return ServiceError(first.throttle)
         }

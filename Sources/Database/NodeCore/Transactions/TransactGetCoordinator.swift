@@ -13,19 +13,19 @@ import Throttling
 /// between the two reads. A single partition needs only one read. Conflicts are retried here a
 /// limited number of times, because the SDKs do not retry them.
 struct TransactGetCoordinator {
-    private struct Part {
+    private struct Participant {
         let partition: PartitionID
         let table: TableID
         let positions: [Int]
-        var state = PartState.stalled
+        var state = SubrequestState.stalled
     }
 
-    let origin: Origin
+    let origin: OperationOrigin
     let request: TransactGetItemsRequest
     private let projections: [ProjectionExpression?]
     private let keys: [ItemKey]
     let deadline: Instant
-    private var parts: [Part]
+    private var parts: [Participant]
     private var isSecondRead = false
     private var attempt = 1
     private static let attemptsMax = 25
@@ -43,7 +43,7 @@ struct TransactGetCoordinator {
         _ request: TransactGetItemsRequest,
         _ projections: [ProjectionExpression?],
         _ plan: TransactionPlan,
-        _ origin: Origin,
+        _ origin: OperationOrigin,
         deadline: Instant
     ) {
         self.origin = origin
@@ -52,16 +52,16 @@ struct TransactGetCoordinator {
         self.keys = plan.keys
         self.deadline = deadline
         self.parts = plan.parts.map {
-            Part(partition: $0.partition, table: $0.table, positions: $0.positions)
+            Participant(partition: $0.partition, table: $0.table, positions: $0.positions)
         }
         self.observations = plan.keys.map { _ in nil }
     }
 
     var isStalled: Bool { self.parts.contains { $0.state == .stalled } }
 
-    mutating func nextWork(_ catalog: Catalog, now: Instant) -> [Coordinator.Work] {
+    mutating func nextSubrequests(_ catalog: Catalog, now: Instant) -> [RequestCoordinator.Subrequest] {
         guard self.response == nil else { return [] }
-        var work: [Coordinator.Work] = []
+        var work: [RequestCoordinator.Subrequest] = []
         for index in self.parts.indices where self.parts[index].state == .stalled {
             guard !catalog.isReplacedByChildren(self.parts[index].partition, in: self.parts[index].table)
             else {
@@ -85,10 +85,10 @@ struct TransactGetCoordinator {
         return work
     }
 
-    mutating func markSent(_ part: Int) { self.parts[part].state = .waiting }
+    mutating func markSent(part: Int) { self.parts[part].state = .waiting }
 
     /// Records a partition's result, and returns whether the next read may start at once.
-    mutating func handleResult(_ result: WorkResult, of part: Int, _ bug: Bug?) -> Bool {
+    mutating func handleResult(_ result: PartitionWorkResult, ofPart part: Int, _ bug: InjectedBug?) -> Bool {
         if case .transaction(.oversized) = result {
             self.response = .failure(Self.oversized)
             return false
@@ -96,7 +96,7 @@ struct TransactGetCoordinator {
         var observations: [TransactionalItemRead?] = []
         switch result {
         case .transaction(.observations(let found)): observations = found
-        case .throttled(let throttle): self.throttles.add(throttle, of: self.parts[part].positions)
+        case .throttled(let throttle): self.throttles.recordThrottle(throttle, at: self.parts[part].positions)
         default:
             // Reads are safe to retry, possibly with another leader.
             self.parts[part].state = .stalled
@@ -114,11 +114,11 @@ struct TransactGetCoordinator {
                 self.response = .failure(self.cancellation)
                 return false
             }
-            self.restart()
+            self.restartReads()
             return self.attempt % Self.attemptsPerTick != 0
         }
         guard !self.isSecondRead, self.parts.count > 1, bug != .readMixesMoments else {
-            self.response = self.successResponse()
+            self.response = self.makeSuccessResponse()
             return false
         }
         self.isSecondRead = true
@@ -126,7 +126,7 @@ struct TransactGetCoordinator {
         return true
     }
 
-    private mutating func restart() {
+    private mutating func restartReads() {
         precondition(self.attempt < Self.attemptsMax, "a read stops at its attempt limit")
         precondition(self.throttles.isEmpty, "a throttled read is not retried")
         self.attempt += 1
@@ -140,7 +140,7 @@ struct TransactGetCoordinator {
     private var cancellation: ServiceError {
         var reasons = [CancellationReason](repeating: .none, count: self.keys.count)
         for position in self.conflicts { reasons[position] = .conflict }
-        return self.throttles.cancellation(beside: reasons)
+        return self.throttles.makeCancellationError(merging: reasons)
     }
 
     /// The consumed capacity, which is charged once regardless of retries.
@@ -159,7 +159,7 @@ struct TransactGetCoordinator {
         }
     }
 
-    private func successResponse() -> OperationOutcome {
+    private func makeSuccessResponse() -> OperationOutcome {
         precondition(self.conflicts.isEmpty, "a read succeeds only without conflicts")
         let items = self.observations.map { $0?.image.map { Item(trusted: $0) } }
         let bytes = items.reduce(0) { $0 + ($1?.size ?? 0) }
@@ -170,7 +170,7 @@ struct TransactGetCoordinator {
             return part.isEmpty ? nil : part
         }
         var text = ResponseSizeBudget(itemBytes: bytes)
-        guard shown.allSatisfy({ text.admit($0) }) else { return .failure(Self.oversized) }
+        guard shown.allSatisfy({ text.reserveSpace(for: $0) }) else { return .failure(Self.oversized) }
         var response = TransactGetItemsResponse(items: shown)
         if self.request.reportsVersions {
             response.versions = zip(self.observations, items).map { observation, item in
@@ -183,7 +183,7 @@ struct TransactGetCoordinator {
             let own = self.request.gets.indices.filter { self.request.gets[$0].table == get.table }
             let halfUnits = own.reduce(0) { $0 + (self.observations[$1]?.halfUnits ?? 0) }
             guard
-                var consumed = Capacity.consumed(
+                var consumed = Capacity.consumedIfRequested(
                     self.request.returnConsumedCapacity,
                     table: get.table,
                     halfUnits: halfUnits

@@ -30,7 +30,7 @@ struct TransactWriteCoordinator {
     }
 
     /// The state of a part in the current phase.
-    private enum Progress: Equatable {
+    private enum ParticipantState: Equatable {
         case unsent, sent
         /// The partition has placed its write intents.
         case prepared
@@ -43,48 +43,48 @@ struct TransactWriteCoordinator {
         var isOpen: Bool { self == .unsent || self == .sent }
     }
 
-    private struct Part {
+    private struct Participant {
         let partition: PartitionID
         let table: TableID
         let positions: [Int]
-        var progress = Progress.unsent
+        var progress = ParticipantState.unsent
     }
 
     /// The reason why this attempt does not commit.
-    private enum Rejection {
+    private enum AbortReason {
         case error(ServiceError)
         /// Another request with the same token is in flight.
         case running
         /// The request repeats a committed transaction.
-        case repeated(TokenRecord)
+        case repeated(IdempotencyTokenRecord)
         /// A partition is being split or merged, so the request restarts with its children.
         case moved
     }
 
-    let origin: Origin
+    let origin: OperationOrigin
     let request: TransactWriteItemsRequest
-    private let actions: [ActionPlan]
+    private let actions: [TransactionActionPlan]
     private let keys: [ItemKey]
-    let token: TokenUse?
+    let token: IdempotencyTokenUse?
     /// The partition that records uses of the idempotency token.
     let tokenPartition: PartitionID?
     /// Whether all global tables in the transaction have the same regions.
     private let hasSameRegions: Bool
-    private let begin: Instant
+    private let startedAt: Instant
     /// The start of the current prepare attempt.
     private var preparingSince: Instant?
     /// The deadline for the prepares to find their leaders.
     let deadline: Instant
     /// The deadline after which the coordinator leaves the transaction to recovery.
-    private let end: Instant
+    private let finalDeadline: Instant
     private(set) var id: TransactionID
     private(set) var phase: Phase
-    private var parts: [Part]
+    private var parts: [Participant]
     private var isOnePhase: Bool
-    private var tokenProgress = Progress.unsent
+    private var tokenProgress = ParticipantState.unsent
     /// The result of each action, by position in the request.
     private var results: [TransactionActionResult?]
-    private var rejection: Rejection?
+    private var rejection: AbortReason?
     private var throttles = ThrottledActions()
     /// Whether the coordinator restarted behind a request with the same token.
     private var followsAnother = false
@@ -92,32 +92,32 @@ struct TransactWriteCoordinator {
     private var mayBeDecided = false
     private var decidedAt: WallTime?
     /// The record of the earlier transaction that this request repeats.
-    private(set) var repeated: TokenRecord?
+    private(set) var repeated: IdempotencyTokenRecord?
     private(set) var response: OperationOutcome?
 
     init(
         _ request: TransactWriteItemsRequest,
-        _ actions: [ActionPlan],
+        _ actions: [TransactionActionPlan],
         _ plan: TransactionPlan,
-        _ origin: Origin,
-        token: TokenUse?,
+        _ origin: OperationOrigin,
+        token: IdempotencyTokenUse?,
         tokenPartition: PartitionID?,
         time: UInt64,
-        chance: UInt64,
+        nonce: UInt64,
         now: Instant,
         deadline: Instant
     ) {
         self.origin = origin
-        self.begin = now
+        self.startedAt = now
         self.request = request
         self.actions = actions
         self.keys = plan.keys
         self.token = token
         self.deadline = deadline
-        self.end = deadline + NodeLimits.forwardTimeout
-        self.id = TransactionID(time: time, requestHash: token?.requestHash ?? chance, nonce: chance)
+        self.finalDeadline = deadline + NodeLimits.forwardTimeout
+        self.id = TransactionID(time: time, requestHash: token?.requestHash ?? nonce, nonce: nonce)
         self.parts = plan.parts.map {
-            Part(partition: $0.partition, table: $0.table, positions: $0.positions)
+            Participant(partition: $0.partition, table: $0.table, positions: $0.positions)
         }
         self.isOnePhase = plan.parts.count == 1
         self.results = request.actions.map { _ in nil }
@@ -152,30 +152,30 @@ struct TransactWriteCoordinator {
 
     // MARK: Parts
 
-    mutating func nextWork(_ catalog: Catalog, now: Instant) -> [Coordinator.Work] {
+    mutating func nextSubrequests(_ catalog: Catalog, now: Instant) -> [RequestCoordinator.Subrequest] {
         while true {
             let phase = self.phase
-            let work = self.work(catalog, now: now)
+            let work = self.subrequestsForPhase(catalog, now: now)
             if !work.isEmpty || self.phase == phase { return work }
         }
     }
 
-    private mutating func work(_ catalog: Catalog, now: Instant) -> [Coordinator.Work] {
+    private mutating func subrequestsForPhase(_ catalog: Catalog, now: Instant) -> [RequestCoordinator.Subrequest] {
         guard self.phase != .over else { return [] }
-        guard now < self.end else {
+        guard now < self.finalDeadline else {
             // Recovery on the partitions takes over from here.
             if self.phase == .cancelling {
                 self.finishCancelling(canRetry: false)
             } else {
-                self.finish(.failure(.internalServer))
+                self.finish(with: .failure(.internalServer))
             }
             return []
         }
-        let deadline = min(now + NodeLimits.forwardTimeout, self.end)
-        if self.phase == .checkingToken { return self.tokenWork(catalog, now) }
-        var work: [Coordinator.Work] = []
+        let deadline = min(now + NodeLimits.forwardTimeout, self.finalDeadline)
+        if self.phase == .checkingToken { return self.makeTokenClaim(catalog, now: now) }
+        var work: [RequestCoordinator.Subrequest] = []
         for index in self.parts.indices where self.parts[index].progress == .unsent {
-            if self.phase == .preparing, self.hasMoved(index, catalog) {
+            if self.phase == .preparing, self.isRepartitioning(part: index, in: catalog) {
                 self.parts[index].progress = .rejected
                 self.rejection = self.rejection ?? .moved
                 self.advancePhase()
@@ -183,18 +183,18 @@ struct TransactWriteCoordinator {
                 if self.phase != .preparing { break }
                 continue
             }
-            let timedOut = self.phase == .preparing && self.hasTimedOut(index, now)
+            let timedOut = self.phase == .preparing && self.hasTimedOut(part: index, now: now)
             // Intents must be committed or rolled back even in a table that is being deleted.
             let isWanted =
-                self.phase != .preparing || catalog.serves(self.parts[index].table)
+                self.phase != .preparing || catalog.isTableServing(self.parts[index].table)
             guard !timedOut, isWanted,
                 let partition = catalog.map.partition(self.parts[index].partition)
             else {
-                self.abandonPart(index, timedOut: timedOut)
+                self.abandonParticipant(index, timedOut: timedOut)
                 continue
             }
             work.append(
-                .init(index, partition, .transaction(self.work(of: index)), until: deadline)
+                .init(index, partition, .transaction(self.transactionStep(forPart: index)), until: deadline)
             )
         }
         return work
@@ -204,14 +204,14 @@ struct TransactWriteCoordinator {
     ///
     /// A draining partition rejects new intents and waits for existing ones to resolve. Waiting for
     /// it while holding other intents could deadlock.
-    private func hasMoved(_ index: Int, _ catalog: Catalog) -> Bool {
+    private func isRepartitioning(part index: Int, in catalog: Catalog) -> Bool {
         let id = self.parts[index].partition
         return catalog.isReplacedByChildren(id, in: self.parts[index].table)
             || !self.isOnePhase && catalog.lineage.isDraining(id)
     }
 
     /// Whether a part is no longer worth waiting for.
-    private mutating func hasTimedOut(_ index: Int, _ now: Instant) -> Bool {
+    private mutating func hasTimedOut(part index: Int, now: Instant) -> Bool {
         precondition(self.phase == .preparing, "a part times out only before the decision")
         let since = self.preparingSince ?? now
         self.preparingSince = since
@@ -222,12 +222,12 @@ struct TransactWriteCoordinator {
         return isHopeless || now >= since + NodeLimits.conflictTimeout
     }
 
-    private mutating func tokenWork(_ catalog: Catalog, _ now: Instant) -> [Coordinator.Work] {
+    private mutating func makeTokenClaim(_ catalog: Catalog, now: Instant) -> [RequestCoordinator.Subrequest] {
         precondition(self.isTokenElsewhere, "only a token outside the home partition is claimed")
-        let deadline = self.begin + NodeLimits.tokenTimeout
+        let deadline = self.startedAt + NodeLimits.tokenTimeout
         guard self.tokenProgress == .unsent else { return [] }
         if let id = self.tokenPartition, catalog.isReplacedByChildren(id, in: self.parts[0].table) {
-            self.finish(.notLeader(hint: nil))
+            self.finish(with: .notLeader(hint: nil))
             return []
         }
         guard now < deadline, let token = self.token,
@@ -241,11 +241,11 @@ struct TransactWriteCoordinator {
         return [.init(self.parts.count, partition, claim, until: deadline)]
     }
 
-    private func work(of index: Int) -> TransactionWork {
+    private func transactionStep(forPart index: Int) -> TransactionWork {
         switch self.phase {
         case .preparing:
             .prepare(
-                PrepareWork(
+                PrepareRequest(
                     TransactionTag(self.id, writes: self.writeCount),
                     home: self.home,
                     token: index == 0 ? self.token : nil,
@@ -259,7 +259,7 @@ struct TransactWriteCoordinator {
             .commit(
                 self.id,
                 writes: self.changeCount,
-                CommitDetails(
+                TransactionCommitInfo(
                     others: self.parts.dropFirst().map(\.partition),
                     token: self.token,
                     readUnits: self.results.map { $0?.readUnits ?? 0 }
@@ -295,7 +295,7 @@ struct TransactWriteCoordinator {
         )
     }
 
-    mutating func markSent(_ part: Int) {
+    mutating func markSent(part: Int) {
         if part == self.parts.count {
             self.tokenProgress = .sent
         } else {
@@ -305,7 +305,7 @@ struct TransactWriteCoordinator {
     }
 
     /// Ends a part that has timed out or whose table is gone.
-    private mutating func abandonPart(_ index: Int, timedOut: Bool) {
+    private mutating func abandonParticipant(_ index: Int, timedOut: Bool) {
         precondition(self.parts[index].progress == .unsent, "a part in flight is not abandoned")
         // A deleted table has nothing left to commit or roll back.
         let isGone = self.phase == .committing || self.phase == .cancelling
@@ -318,7 +318,7 @@ struct TransactWriteCoordinator {
         }
         // Keep an earlier rejection of the whole request, which is more informative.
         if !isGone, self.rejection == nil {
-            self.rejection = (timedOut ? self.timeoutError(of: index) : .requestedResourceNotFound)
+            self.rejection = (timedOut ? self.timeoutError(forPart: index) : .requestedResourceNotFound)
                 .map { .error($0) }
         }
         self.advancePhase()
@@ -326,7 +326,7 @@ struct TransactWriteCoordinator {
 
     /// Returns the error for a timed-out part, or nil if its cancellation reasons explain the
     /// failure.
-    private func timeoutError(of index: Int) -> ServiceError? {
+    private func timeoutError(forPart index: Int) -> ServiceError? {
         let results = self.parts[index].positions.map { self.results[$0] }
         if results.contains(where: { $0?.holder?.isSameRequest(as: self.id) == true }) {
             return .transactionInProgress
@@ -338,13 +338,13 @@ struct TransactWriteCoordinator {
     // MARK: Partition results
 
     /// Records a part's result, and returns whether there is more to send now.
-    mutating func handleResult(_ result: WorkResult, of part: Int, _ bug: Bug?) -> Bool {
+    mutating func handleResult(_ result: PartitionWorkResult, ofPart part: Int, _ bug: InjectedBug?) -> Bool {
         if part == self.parts.count { return self.handleTokenResult(result) }
         precondition(self.parts[part].progress == .sent, "an answer that nobody waits for")
         switch self.phase {
         case .preparing: self.handlePrepareResult(result, of: part)
         case .deciding: self.handleDecisionResult(result, of: part, bug)
-        case .committing, .cancelling: self.handleFinishResult(result, of: part)
+        case .committing, .cancelling: self.handlePhaseTwoResult(result, of: part)
         case .checkingToken, .over: preconditionFailure("nothing was sent")
         }
         let phase = self.phase
@@ -353,33 +353,33 @@ struct TransactWriteCoordinator {
         return self.phase != phase && self.phase != .over && self.phase != .preparing
     }
 
-    private mutating func handleTokenResult(_ result: WorkResult) -> Bool {
+    private mutating func handleTokenResult(_ result: PartitionWorkResult) -> Bool {
         guard self.phase == .checkingToken else { return false }
         if case .notLeader = result {
             self.tokenProgress = .unsent
             return false
         }
         if case .transaction(.token(let known)) = result, known != self.token?.fingerprint {
-            self.finish(.failure(.tokenMismatch))
+            self.finish(with: .failure(.tokenMismatch))
             return false
         }
         self.phase = .preparing
         return true
     }
 
-    private mutating func handlePrepareResult(_ result: WorkResult, of part: Int) {
-        var progress = Progress.rejected
+    private mutating func handlePrepareResult(_ result: PartitionWorkResult, of part: Int) {
+        var progress = ParticipantState.rejected
         switch result {
         case .transaction(.prepared(let results)):
             self.recordResults(results, of: part)
             progress = self.isOnePhase ? .done : .prepared
         case .transaction(.rejected(let results)):
             self.recordResults(results, of: part)
-            if results.allSatisfy({ $0.isPossible || $0.holder.map(self.shouldWait) ?? false }) {
+            if results.allSatisfy({ $0.canSucceed || $0.holder.map(self.shouldWait) ?? false }) {
                 progress = .unsent
             }
         case .throttled(let throttle):
-            self.throttles.add(throttle, of: self.parts[part].positions)
+            self.throttles.recordThrottle(throttle, at: self.parts[part].positions)
         case .transaction(.tooLarge):
             self.isOnePhase = false
             progress = .unsent
@@ -410,7 +410,7 @@ struct TransactWriteCoordinator {
     }
 
     /// Handles the home partition's report that the token is already in use.
-    private mutating func handleUsedToken(_ record: TokenRecord, isRunning: Bool, part: Int) {
+    private mutating func handleUsedToken(_ record: IdempotencyTokenRecord, isRunning: Bool, part: Int) {
         self.parts[part].progress = .rejected
         if record.fingerprint != self.token?.fingerprint {
             self.rejection = .error(.tokenMismatch)
@@ -421,14 +421,14 @@ struct TransactWriteCoordinator {
         }
     }
 
-    private mutating func handleDecisionResult(_ result: WorkResult, of part: Int, _ bug: Bug?) {
+    private mutating func handleDecisionResult(_ result: PartitionWorkResult, of part: Int, _ bug: InjectedBug?) {
         precondition(part == 0, "only the home partition decides")
         switch result {
         case .transaction(.committed(let timestamps, let decidedAt)):
             self.decidedAt = decidedAt
             self.recordTimestamps(timestamps, of: part)
             self.parts[part].progress = .done
-            if bug == .successBeforeCommits { self.finish(self.successResponse()) }
+            if bug == .successBeforeCommits { self.finish(with: self.makeSuccessResponse()) }
         case .transaction(.cancelled):
             self.parts[part].progress = .rejected
             self.rejection = .error(.internalServer)
@@ -439,7 +439,7 @@ struct TransactWriteCoordinator {
         }
     }
 
-    private mutating func handleFinishResult(_ result: WorkResult, of part: Int) {
+    private mutating func handlePhaseTwoResult(_ result: PartitionWorkResult, of part: Int) {
         switch result {
         case .transaction(.committed(let timestamps, _)):
             self.recordTimestamps(timestamps, of: part)
@@ -456,8 +456,8 @@ struct TransactWriteCoordinator {
         // A part that was partly committed earlier returns only the remaining timestamps.
         guard timestamps.count == self.parts[part].positions.count else { return }
         for (position, timestamp) in zip(self.parts[part].positions, timestamps) {
-            guard let note = self.results[position]?.note else { continue }
-            self.results[position]?.note = ItemVersionInfo(
+            guard let note = self.results[position]?.versionInfo else { continue }
+            self.results[position]?.versionInfo = ItemVersionInfo(
                 timestamp: timestamp,
                 write: note.write,
                 previousTimestamp: note.previousTimestamp,
@@ -476,7 +476,7 @@ struct TransactWriteCoordinator {
             if self.parts.allSatisfy({ $0.progress == .prepared }) {
                 self.beginPhase(.deciding) { $0 == 0 }
             } else if self.parts.allSatisfy({ $0.progress == .done }) {
-                self.finish(self.successResponse())
+                self.finish(with: self.makeSuccessResponse())
             } else {
                 self.beginCancelling()
             }
@@ -488,9 +488,9 @@ struct TransactWriteCoordinator {
             }
         case .committing:
             if case .error(let error) = self.rejection {
-                self.finish(.failure(error))
+                self.finish(with: .failure(error))
             } else {
-                self.finish(self.successResponse())
+                self.finish(with: self.makeSuccessResponse())
             }
         case .cancelling: self.finishCancelling(canRetry: true)
         case .checkingToken, .over: preconditionFailure("no partition was asked")
@@ -539,14 +539,14 @@ struct TransactWriteCoordinator {
             self.repeated = record
             self.id = record.transaction
             self.beginPhase(.committing) { _ in true }
-        case .running, .repeated: self.finish(.failure(.transactionInProgress))
-        case .moved: self.finish(canRetry ? .notLeader(hint: nil) : .failure(.internalServer))
-        case .error(let error): self.finish(.failure(error))
-        case nil: self.finish(.failure(self.cancellation))
+        case .running, .repeated: self.finish(with: .failure(.transactionInProgress))
+        case .moved: self.finish(with: canRetry ? .notLeader(hint: nil) : .failure(.internalServer))
+        case .error(let error): self.finish(with: .failure(error))
+        case nil: self.finish(with: .failure(self.cancellation))
         }
     }
 
-    private mutating func finish(_ response: OperationOutcome) {
+    private mutating func finish(with response: OperationOutcome) {
         precondition(self.response == nil, "a transaction has one response")
         self.phase = .over
         self.response = response
@@ -557,7 +557,7 @@ struct TransactWriteCoordinator {
         if let all = results.first(where: \.rejectsRequest) {
             return .validation(all.reason.message ?? "")
         }
-        return self.throttles.cancellation(beside: results.map(\.reason))
+        return self.throttles.makeCancellationError(merging: results.map(\.reason))
     }
 
     /// The consumed capacity.
@@ -574,7 +574,7 @@ struct TransactWriteCoordinator {
             part.positions.map { position in
                 CapacityCharge(
                     self.repeated == nil ? .write : .read,
-                    halfUnits: self.repeated?.readHalfUnits(of: position)
+                    halfUnits: self.repeated?.retryHalfUnits(ofAction: position)
                         ?? (self.results[position] ?? TransactionActionResult()).halfUnits,
                     to: part.table,
                     in: part.partition,
@@ -584,7 +584,7 @@ struct TransactWriteCoordinator {
         }
     }
 
-    private func successResponse() -> OperationOutcome {
+    private func makeSuccessResponse() -> OperationOutcome {
         let response = TransactWriteItemsResponse(
             self.request,
             self.results.map { $0 ?? TransactionActionResult() },

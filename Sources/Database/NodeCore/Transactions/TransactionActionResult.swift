@@ -13,12 +13,12 @@ extension TransactionActionResult {
         self.cost = WriteCost(outcome)
         self.readUnits = outcome.readUnits
         if outcome.collectionBytes != nil, let schema = table?.schema {
-            self.collectionKey = action.key.keyItem(schema).projected([schema.partitionKey.name])
+            self.collectionKey = action.key.keyOnlyItem(schema: schema).projected([schema.partitionKey.name])
         }
         let isWrite = if case .check = action.action { false } else { true }
         self.isChange =
             isWrite && table?.isGlobal == true && (outcome.newSize > 0 || outcome.oldSize > 0)
-        self.note = ItemVersionInfo(
+        self.versionInfo = ItemVersionInfo(
             timestamp: outcome.timestamp,
             write: isWrite ? outcome.new?.writeID : nil,
             previousTimestamp: outcome.previousTimestamp,
@@ -27,7 +27,7 @@ extension TransactionActionResult {
     }
 
     /// Creates the result of an action in a rejected part, whether or not it caused the rejection.
-    init(_ verdict: ActionVerdict, to action: ItemWrite) {
+    init(_ verdict: TransactionActionVerdict, to action: ItemWrite) {
         self.init()
         switch verdict {
         case .accepted: break

@@ -23,24 +23,24 @@ struct TransactionCounts {
     private var recovered: Set<TransactionID> = []
     private static let recoveredMax = 16_384
 
-    mutating func count(_ table: TableID, _ change: (inout Table) -> Void) {
+    mutating func updateCounters(of table: TableID, _ change: (inout Table) -> Void) {
         let known = self.tables.firstIndex { $0.id == table }
         if known == nil { self.tables.append(Table(id: table)) }
         change(&self.tables[known ?? self.tables.count - 1])
     }
 
-    mutating func remove(_ table: TableID) { self.tables.removeAll { $0.id == table } }
+    mutating func removeTable(_ table: TableID) { self.tables.removeAll { $0.id == table } }
 
     /// Counts the transactions whose outcome a partition queried during recovery.
-    mutating func countRecovered(_ ids: [TransactionID], in table: TableID) {
+    mutating func recordRecovered(_ ids: [TransactionID], in table: TableID) {
         if self.recovered.count > Self.recoveredMax { self.recovered = [] }
         for id in ids where self.recovered.insert(id).inserted {
-            self.count(table) { $0.recovered += 1 }
+            self.updateCounters(of: table) { $0.recovered += 1 }
         }
     }
 
     /// Counts a transaction's outcome; `tables` lists the table of each action.
-    mutating func count(_ response: OperationOutcome, of tables: [String], isWrite: Bool, _ catalog: Catalog) {
+    mutating func recordOutcome(_ response: OperationOutcome, of tables: [String], isWrite: Bool, _ catalog: Catalog) {
         var reasons: [CancellationReason]?
         switch response {
         case .success: guard isWrite else { return }
@@ -55,7 +55,7 @@ struct TransactionCounts {
             let isConflict = reasons.map {
                 $0.indices ~= position && $0[position].code == .transactionConflict
             }
-            self.count(table) {
+            self.updateCounters(of: table) {
                 if isFirst, reasons == nil { $0.committed += 1 }
                 if isFirst, reasons != nil { $0.cancelled += 1 }
                 if isConflict == true { $0.conflicts += 1 }

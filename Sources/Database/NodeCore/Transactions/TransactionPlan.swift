@@ -7,7 +7,7 @@ import Primitives
 
 /// A transaction's actions, grouped by partition.
 struct TransactionPlan {
-    struct Part {
+    struct Participant {
         var partition: PartitionID
         var table: TableID
         /// The positions of the part's actions in the request.
@@ -15,25 +15,25 @@ struct TransactionPlan {
     }
 
     /// The parts; the first is the transaction's home partition.
-    private(set) var parts: [Part] = []
+    private(set) var parts: [Participant] = []
     /// Whether all global tables in the transaction have the same regions.
     private(set) var hasSameRegions = true
     /// The key of each action, by position in the request.
     private(set) var keys: [ItemKey] = []
     private var tables: [TableID] = []
-    private var keyErrors: [(position: Int, fault: ActionKeyError)] = []
+    private var keyErrors: [(position: Int, fault: TransactionKeyError)] = []
 
     /// Plans a write transaction, or returns nil if a table is missing from the local catalog.
-    init?(_ actions: [ActionPlan], _ catalog: Catalog) throws(ServiceError) {
+    init?(_ actions: [TransactionActionPlan], _ catalog: Catalog) throws(ServiceError) {
         for action in actions {
             guard let table = catalog.servingTable(named: action.write.table) else { return nil }
             guard action.write.options.table.map({ $0 == table.id }) ?? true else {
                 throw .requestedResourceNotFound
             }
-            do throws(ActionKeyError) {
-                self.add(try action.key(table.schema), of: table.id)
+            do throws(TransactionKeyError) {
+                self.addKey(try action.validatedKey(for: table.schema), of: table.id)
             } catch {
-                self.add(error)
+                self.addKeyError(error)
             }
         }
         try self.assignPartitions(in: catalog)
@@ -44,20 +44,20 @@ struct TransactionPlan {
         for get in gets {
             guard let table = catalog.servingTable(named: get.table) else { return nil }
             do throws(KeyError) {
-                self.add(try ItemKey(table.schema, keyAttributes: get.key), of: table.id)
+                self.addKey(try ItemKey(table.schema, keyAttributes: get.key), of: table.id)
             } catch {
-                self.add(ActionKeyError(error: .invalidKey(error)))
+                self.addKeyError(TransactionKeyError(error: .invalidKey(error)))
             }
         }
         try self.assignPartitions(in: catalog)
     }
 
-    private mutating func add(_ key: ItemKey, of table: TableID) {
+    private mutating func addKey(_ key: ItemKey, of table: TableID) {
         self.keys.append(key)
         self.tables.append(table)
     }
 
-    private mutating func add(_ fault: ActionKeyError) {
+    private mutating func addKeyError(_ fault: TransactionKeyError) {
         self.keyErrors.append((self.keys.count + self.keyErrors.count, fault))
     }
 
@@ -92,7 +92,7 @@ struct TransactionPlan {
                 self.parts[index].positions.append(position)
             } else {
                 self.parts.append(
-                    Part(partition: partition.id, table: table, positions: [position])
+                    Participant(partition: partition.id, table: table, positions: [position])
                 )
             }
         }

@@ -16,10 +16,10 @@ struct TransactionRecovery {
         case deleteRecords([TransactionID])
     }
 
-    private struct Part {
+    private struct PartitionStep {
         let partition: PartitionID
         let work: TransactionWork
-        var state = PartState.stalled
+        var state = SubrequestState.stalled
     }
 
     /// The maximum number of transactions that one task recovers.
@@ -30,8 +30,8 @@ struct TransactionRecovery {
     private var home: PartitionID?
     /// The time at which the task is dropped; a later sweep starts it again.
     private let deadline: Instant
-    private var parts: [Part]
-    private(set) var isOver = false
+    private var parts: [PartitionStep]
+    private(set) var isFinished = false
 
     /// Creates a task that resolves a partition's intents of transactions with the same home.
     init(
@@ -39,14 +39,14 @@ struct TransactionRecovery {
         from home: PartitionID,
         in partition: PartitionID,
         deadline: Instant,
-        _ bug: Bug?
+        _ bug: InjectedBug?
     ) {
         self.task = .recover(from: home, in: partition)
         self.deadline = deadline
-        self.parts = [Part(partition: home, work: .resolve(ids))]
+        self.parts = [PartitionStep(partition: home, work: .resolve(ids))]
         if bug == .recoveryDecides {
             let decided = ids.map { DecidedTransaction($0, isCommitted: false) }
-            self.parts = [Part(partition: partition, work: .applyDecisions(decided))]
+            self.parts = [PartitionStep(partition: partition, work: .applyDecisions(decided))]
         }
     }
 
@@ -63,20 +63,20 @@ struct TransactionRecovery {
         self.parts = Set(committed.flatMap(\.decision.others)).sorted().map { partition in
             let own = committed.filter { $0.decision.others.contains(partition) }
             let decided = own.map {
-                DecidedTransaction($0.id, isCommitted: true, at: $0.decision.at.wall)
+                DecidedTransaction($0.id, isCommitted: true, committedAt: $0.decision.at.wall)
             }
-            return Part(partition: partition, work: .applyDecisions(decided))
+            return PartitionStep(partition: partition, work: .applyDecisions(decided))
         }
     }
 
     var isStalled: Bool { self.parts.contains { $0.state == .stalled } }
 
-    mutating func nextWork(_ catalog: Catalog, now: Instant) -> [Coordinator.Work] {
+    mutating func nextSubrequests(_ catalog: Catalog, now: Instant) -> [RequestCoordinator.Subrequest] {
         guard now < self.deadline else {
-            self.isOver = true
+            self.isFinished = true
             return []
         }
-        var work: [Coordinator.Work] = []
+        var work: [RequestCoordinator.Subrequest] = []
         for index in self.parts.indices where self.parts[index].state == .stalled {
             let id = self.parts[index].partition
             guard let partition = catalog.map.partition(id) else {
@@ -88,8 +88,8 @@ struct TransactionRecovery {
                 {
                     // The partition with the intents decides and records the outcome, so that a
                     // coordinator with a different decision does not consider this part committed.
-                    self.parts[index] = Part(partition: partition, work: self.parts[index].work)
-                    return self.nextWork(catalog, now: now)
+                    self.parts[index] = PartitionStep(partition: partition, work: self.parts[index].work)
+                    return self.nextSubrequests(catalog, now: now)
                 }
                 self.parts[index].state = .done
                 continue
@@ -97,14 +97,14 @@ struct TransactionRecovery {
             let request = PartitionWork.transaction(self.parts[index].work)
             work.append(.init(index, partition, request, until: self.deadline))
         }
-        if work.isEmpty, self.advancePhase() { return self.nextWork(catalog, now: now) }
+        if work.isEmpty, self.advancePhase() { return self.nextSubrequests(catalog, now: now) }
         return work
     }
 
-    mutating func markSent(_ part: Int) { self.parts[part].state = .waiting }
+    mutating func markSent(part: Int) { self.parts[part].state = .waiting }
 
     /// Records a part's result, and returns whether there is more to send.
-    mutating func handleResult(_ result: WorkResult, of part: Int) -> Bool {
+    mutating func handleResult(_ result: PartitionWorkResult, ofPart part: Int) -> Bool {
         switch result {
         case .transaction(.resolved(let decided)):
             self.parts[part].state = .done
@@ -112,7 +112,7 @@ struct TransactionRecovery {
             if case .recover(_, let partition) = self.task,
                 self.parts[part].partition != partition
             {
-                self.parts = [Part(partition: partition, work: .applyDecisions(decided))]
+                self.parts = [PartitionStep(partition: partition, work: .applyDecisions(decided))]
                 return true
             }
         case .transaction(.done): self.parts[part].state = .done
@@ -125,13 +125,13 @@ struct TransactionRecovery {
 
     /// Moves on once all parts are done, and returns whether another step follows.
     private mutating func advancePhase() -> Bool {
-        guard !self.isOver, self.parts.allSatisfy({ $0.state == .done }) else { return false }
+        guard !self.isFinished, self.parts.allSatisfy({ $0.state == .done }) else { return false }
         guard case .deleteRecords(let ids) = self.task, let home = self.home else {
-            self.isOver = true
+            self.isFinished = true
             return false
         }
         self.home = nil
-        self.parts = [Part(partition: home, work: .deleteRecords(ids))]
+        self.parts = [PartitionStep(partition: home, work: .deleteRecords(ids))]
         return true
     }
 }

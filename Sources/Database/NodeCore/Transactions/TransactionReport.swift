@@ -26,16 +26,16 @@ public struct TransactionReport: Sendable {
     }
 
     public var tables: [Table]
-    public var held: [StuckIntents]
+    public var stuckIntents: [StuckIntents]
     /// Other regions' transactions; no node sees all of one.
-    public var arrivals: TransactionArrivals
+    public var arrivals: RemoteTransactionTracker
     /// The time after which `arrivals` is complete, with nothing backfilled or evicted.
     public var completeSince: UInt64
 
     init(
         _ counts: TransactionCounts,
-        _ arrivals: TransactionArrivals,
-        _ held: [StuckIntents],
+        _ arrivals: RemoteTransactionTracker,
+        _ stuckIntents: [StuckIntents],
         _ catalog: Catalog
     ) {
         self.tables = counts.tables.compactMap { counts in
@@ -49,7 +49,7 @@ public struct TransactionReport: Sendable {
                 )
             }
         }
-        self.held = held
+        self.stuckIntents = stuckIntents
         self.arrivals = arrivals
         // Items written before the replica's last change may have arrived in a backfill.
         let joined = catalog.tables.compactMap { table in

@@ -4,7 +4,7 @@ import PartitionStore
 
 extension TransactWriteItemsResponse {
     /// Builds the response to a committed transaction or to its idempotent retry.
-    init(_ request: TransactWriteItemsRequest, _ results: [TransactionActionResult], repeated: TokenRecord?) {
+    init(_ request: TransactWriteItemsRequest, _ results: [TransactionActionResult], repeated: IdempotencyTokenRecord?) {
         self.init()
         var tables: [String] = []
         for action in request.actions where !tables.contains(action.table) {
@@ -13,50 +13,50 @@ extension TransactWriteItemsResponse {
         for table in tables {
             let own = request.actions.indices.filter { request.actions[$0].table == table }
             if let repeated {
-                self.add(
-                    Capacity.consumed(
+                self.addConsumedCapacity(
+                    Capacity.consumedIfRequested(
                         request.returnConsumedCapacity,
                         table: table,
-                        halfUnits: own.reduce(0) { $0 + repeated.readHalfUnits(of: $1) }
+                        halfUnits: own.reduce(0) { $0 + repeated.retryHalfUnits(ofAction: $1) }
                     ),
-                    .read
+                    kind: .read
                 )
                 continue
             }
             let costs = own.map { results[$0].cost }
             // The table is charged twice the cost of a plain write, and indexes once.
-            self.add(
+            self.addConsumedCapacity(
                 Capacity.consumedByWrite(
                     request.returnConsumedCapacity,
                     table: table,
                     halfUnits: 4 * costs.reduce(0) { $0 + $1.units },
-                    IndexUnits.summed(costs.flatMap(\.indexes))
+                    IndexWriteUnits.sumByIndex(costs.flatMap(\.indexes))
                 ),
-                .write
+                kind: .write
             )
             guard request.returnsCollectionSizes else { continue }
             var sizes: [ItemCollectionSize] = []
             for position in own {
                 guard let key = results[position].collectionKey,
-                    let bytes = results[position].cost.collection
+                    let bytes = results[position].cost.collectionBytes
                 else { continue }
-                sizes.setSize(bytes, of: key)
+                sizes.setCollectionSize(bytes, of: key)
             }
             if !sizes.isEmpty { self.collections.append(.init(table: table, sizes: sizes)) }
         }
-        if request.reportsVersions { self.versions = results.map { $0.note ?? ItemVersionInfo() } }
+        if request.reportsVersions { self.versions = results.map { $0.versionInfo ?? ItemVersionInfo() } }
     }
 
-    private mutating func add(_ consumed: ConsumedCapacity?, _ kind: ConsumedCapacity.Kind) {
+    private mutating func addConsumedCapacity(_ consumed: ConsumedCapacity?, kind: ConsumedCapacity.Kind) {
         guard var consumed else { return }
         consumed.kind = kind
         self.consumed.append(consumed)
     }
 }
 
-extension TokenRecord {
+extension IdempotencyTokenRecord {
     /// Returns the cost of one action in an idempotent retry.
-    func readHalfUnits(of position: Int) -> Int {
+    func retryHalfUnits(ofAction position: Int) -> Int {
         let units = self.readUnits ?? []
         return 2 * (units.indices ~= position ? units[position] : 2)
     }

@@ -7,12 +7,13 @@ public import Primitives
 /// A step of a transaction that one partition executes.
 public enum TransactionWork: Equatable, Sendable {
     /// Evaluate the actions and place write intents, or commit at once in a one-phase transaction.
-    case prepare(PrepareWork)
+    case prepare(PrepareRequest)
     /// Commit the transaction's intents.
     ///
-    /// With a note, which only the home partition receives, this is the commit decision. `writes`
-    /// is the number of changed items, if known. Archives use `decidedAt` as the restore time.
-    case commit(TransactionID, writes: UInt8?, CommitDetails?, decidedAt: WallTime? = nil)
+    /// With commit details, which only the home partition receives, this is the commit decision.
+    /// `writes` is the number of changed items, if known. Archives use `decidedAt` as the restore
+    /// time.
+    case commit(TransactionID, writes: UInt8?, TransactionCommitInfo?, decidedAt: WallTime? = nil)
     /// Roll back the intents, because a partition rejected the transaction.
     case cancel(TransactionID)
     /// Return the outcomes of these transactions, cancelling any that are undecided.
@@ -24,11 +25,11 @@ public enum TransactionWork: Equatable, Sendable {
     /// Read items, or only their versions on the second read.
     case read(keys: [[UInt8]], tellsItems: Bool)
     /// Claim an idempotency token, unless a request with other parameters has used or claimed it.
-    case claimToken(TokenUse, TransactionID)
+    case claimToken(IdempotencyTokenUse, TransactionID)
     /// Release the token of a transaction that did not commit.
-    case releaseToken(TokenUse, TransactionID)
+    case releaseToken(IdempotencyTokenUse, TransactionID)
     /// Record a committed transaction's token for later ``claimToken(_:_:)`` requests.
-    case recordToken(TokenUse, TransactionID)
+    case recordToken(IdempotencyTokenUse, TransactionID)
 }
 
 /// A transaction's outcome as recorded by its home partition.
@@ -38,10 +39,10 @@ public struct DecidedTransaction: Equatable, Sendable {
     /// How many items it changed, where that is known.
     public var writes: UInt8?
     /// When it was committed, where that is known.
-    public var at: WallTime?
+    public var committedAt: WallTime?
 
-    public init(_ id: TransactionID, isCommitted: Bool, writes: UInt8? = nil, at: WallTime? = nil) {
-        self.at = at
+    public init(_ id: TransactionID, isCommitted: Bool, writes: UInt8? = nil, committedAt: WallTime? = nil) {
+        self.committedAt = committedAt
         self.id = id
         self.isCommitted = isCommitted
         self.writes = writes
@@ -49,23 +50,23 @@ public struct DecidedTransaction: Equatable, Sendable {
 }
 
 /// The actions of a transaction that fall to one partition.
-public struct PrepareWork: Equatable, Sendable {
+public struct PrepareRequest: Equatable, Sendable {
     public var transaction: TransactionTag
     public var home: PartitionID
-    public var token: TokenUse?
+    public var token: IdempotencyTokenUse?
     public var isOnePhase: Bool
     public var table: TableID
-    public var actions: [ActionPlan]
+    public var actions: [TransactionActionPlan]
     /// Whether to return each action's index costs; leaders of format 13 always do.
     public var isCounted: Bool
 
     public init(
         _ transaction: TransactionTag,
         home: PartitionID,
-        token: TokenUse?,
+        token: IdempotencyTokenUse?,
         isOnePhase: Bool,
         table: TableID,
-        actions: [ActionPlan],
+        actions: [TransactionActionPlan],
         isCounted: Bool
     ) {
         self.transaction = transaction
@@ -85,7 +86,7 @@ public enum TransactionResult: Equatable, Sendable {
     /// An action failed, and no intents were placed.
     case rejected([TransactionActionResult])
     case tooLarge
-    case tokenUsed(TokenRecord, isRunning: Bool)
+    case tokenUsed(IdempotencyTokenRecord, isRunning: Bool)
     /// The timestamps of the committed writes and, from the home partition, the decision time.
     case committed([HybridTimestamp?], at: WallTime? = nil)
     /// The transaction was cancelled, or its intents were rolled back.
@@ -116,9 +117,9 @@ public struct TransactionActionResult: Equatable, Sendable {
     /// Whether the action makes a change that is replicated to other regions.
     public var isChange = false
     /// The item's old and new versions, for clients that requested them.
-    public var note: ItemVersionInfo?
+    public var versionInfo: ItemVersionInfo?
 
     public init() {}
 
-    public var isPossible: Bool { self.reason.code == .none }
+    public var canSucceed: Bool { self.reason.code == .none }
 }

@@ -7,7 +7,7 @@ import Primitives
 import RaftGroups
 
 /// A function invocation that the host makes and reports with ``Event/functionReturned(_:_:)``.
-public struct FunctionCall: Sendable {
+public struct LambdaInvocation: Sendable {
     public var id: UInt64
     /// Its address or name.
     public var function: String
@@ -16,7 +16,7 @@ public struct FunctionCall: Sendable {
 }
 
 /// A trigger as the catalog has it.
-public struct KnownTrigger: Sendable {
+public struct TriggerOverview: Sendable {
     public var description: TriggerDescription
     /// The number of partitions that the trigger reads.
     public var partitions: Int
@@ -28,7 +28,7 @@ public struct KnownTrigger: Sendable {
 
 /// The triggers of all partitions that this node leads, and the calls that they make.
 struct TriggerController {
-    private struct Call {
+    private struct Invocation {
         var partition: PartitionID
         var trigger: UInt64
         var began: Instant
@@ -40,34 +40,34 @@ struct TriggerController {
     /// The region's name, for events and names of triggers.
     private let region: String
     /// The changes processed since the host last collected them, or nil if recording is off.
-    private var deliveries: [DeliveryRecord]?
-    private(set) var readers: [TriggerReader] = []
-    private var calls = SlotTable<Call>()
+    private var deliveries: [TriggerDeliveryRecord]?
+    private(set) var readers: [TriggerStreamReader] = []
+    private var calls = SlotMap<Invocation>()
     /// The number of failure reports among the calls.
     private var reportCount = 0
     /// The reader that is served first; it rotates while the node is at its limit of calls.
     private var firstInLine = 0
-    private(set) var journal = TriggerJournal()
-    private(set) var duplicateRules: [DuplicateRule] = []
+    private(set) var journal = TriggerInvocationLog()
+    private(set) var duplicateRules: [DuplicateDeliveryRule] = []
 
     init(region: String, recordsDeliveries: Bool) {
         self.region = region
         self.deliveries = recordsDeliveries ? [] : nil
     }
 
-    mutating func tick(
+    mutating func runTimers(
         _ timers: NodeTimers,
         _ catalog: Catalog,
-        _ groups: GroupTable,
-        _ turn: inout Turn,
+        _ groups: RaftReplicaRegistry,
+        _ turn: inout EventLoopContext,
         _ outbox: inout Outbox
     ) {
         if timers.isDue(every: 5) { self.reconcileReaders(catalog, groups, &turn, &outbox) }
-        self.step(catalog, groups, &turn, &outbox)
+        self.pollAndInvoke(catalog, groups, &turn, &outbox)
     }
 
     /// Replaces the rules for duplicate deliveries; a rule that stays keeps its counters.
-    mutating func setDuplicateRules(_ rules: [DuplicateRule]) {
+    mutating func setDuplicateRules(_ rules: [DuplicateDeliveryRule]) {
         self.duplicateRules = rules.map { rule in
             self.duplicateRules.first { $0.id == rule.id && $0.filter == rule.filter } ?? rule
         }
@@ -78,47 +78,47 @@ struct TriggerController {
     /// Opens and closes readers to match the catalog's triggers in locally led partitions.
     private mutating func reconcileReaders(
         _ catalog: Catalog,
-        _ groups: GroupTable,
-        _ turn: inout Turn,
+        _ groups: RaftReplicaRegistry,
+        _ turn: inout EventLoopContext,
         _ outbox: inout Outbox
     ) {
-        var wanted: [TriggerReader] = []
+        var wanted: [TriggerStreamReader] = []
         for position in catalog.tables.indices
         where catalog.tables[position].hasStreamReaders {
-            wanted += self.readers(of: catalog.tables[position], catalog, groups, &turn)
+            wanted += self.openReaders(for: catalog.tables[position], catalog, groups, &turn)
         }
         // Changes made before a table was deleted are still delivered.
-        for table in catalog.sealedTables where table.hasStreamReaders {
-            wanted += self.readers(of: table, catalog, groups, &turn)
+        for table in catalog.deletedTables where table.hasStreamReaders {
+            wanted += self.openReaders(for: table, catalog, groups, &turn)
         }
         // Cancel the calls of closed readers; the next reader repeats them.
-        for reader in self.readers where !wanted.contains(where: { $0.isSame(as: reader) }) {
+        for reader in self.readers where !wanted.contains(where: { $0.hasSameIdentity(as: reader) }) {
             for call in reader.calls where self.calls.remove(call) != nil {
-                outbox.add(.cancelInvocation(call))
+                outbox.addEffect(.cancelInvocation(call))
             }
         }
         self.readers = wanted
     }
 
-    private func readers(
-        of table: TableRecord,
+    private func openReaders(
+        for table: TableRecord,
         _ catalog: Catalog,
-        _ groups: GroupTable,
-        _ turn: inout Turn
-    ) -> [TriggerReader] {
-        var wanted: [TriggerReader] = []
+        _ groups: RaftReplicaRegistry,
+        _ turn: inout EventLoopContext
+    ) -> [TriggerStreamReader] {
+        var wanted: [TriggerStreamReader] = []
         let triggers = table.streamReaders.filter(\.settings.isEnabled)
         for partition in catalog.partitionsWithWrites(of: table.id) {
             guard let group = groups[partition: partition.id], group.isReadyLeader else { continue }
-            let done = catalog.lineage.retirement(of: partition.id)?.triggersDone ?? []
+            let done = catalog.lineage.retiredPartition(partition.id)?.triggersDone ?? []
             for trigger in triggers where !done.contains(trigger.number) {
-                if var reader = self.reader(of: trigger.number, in: partition.id) {
+                if var reader = self.findReader(of: trigger.number, in: partition.id) {
                     reader.trigger = trigger
                     wanted.append(reader)
                     continue
                 }
                 do throws(StreamReadError) {
-                    if let reader = try TriggerReader(trigger, group) { wanted.append(reader) }
+                    if let reader = try TriggerStreamReader(trigger, group) { wanted.append(reader) }
                 } catch {
                     Self.handleReadError(error, &turn)
                 }
@@ -129,7 +129,7 @@ struct TriggerController {
 
     /// Fails the turn on a storage error; a trimmed shard is retried without blocking other
     /// readers.
-    private static func handleReadError(_ error: StreamReadError, _ turn: inout Turn) {
+    private static func handleReadError(_ error: StreamReadError, _ turn: inout EventLoopContext) {
         if case .store(let failure) = error { turn.failure = failure }
     }
 
@@ -137,23 +137,23 @@ struct TriggerController {
         self.readers.firstIndex { $0.trigger.number == trigger && $0.partition == partition }
     }
 
-    private func reader(of trigger: UInt64, in partition: PartitionID) -> TriggerReader? {
+    private func findReader(of trigger: UInt64, in partition: PartitionID) -> TriggerStreamReader? {
         self.readerIndex(of: trigger, in: partition).map { self.readers[$0] }
     }
 
     /// Whether a trigger has had all changes of a retired partition that is led here.
-    func isDone(_ trigger: Trigger, in group: PartitionReplica) -> Bool {
-        self.reader(of: trigger.number, in: group.id)?.isDone(group)
-            ?? !group.shards.contains(where: trigger.reads)
+    func hasDeliveredAll(to trigger: Trigger, in group: PartitionReplica) -> Bool {
+        self.findReader(of: trigger.number, in: group.id)?.hasDeliveredAll(from: group)
+            ?? !group.shards.contains(where: trigger.readsShard)
     }
 
     // MARK: Calls
 
     /// Reads new changes and starts the due invocations of all triggers.
-    mutating func step(
+    mutating func pollAndInvoke(
         _ catalog: Catalog,
-        _ groups: GroupTable,
-        _ turn: inout Turn,
+        _ groups: RaftReplicaRegistry,
+        _ turn: inout EventLoopContext,
         _ outbox: inout Outbox
     ) {
         let first = self.firstInLine
@@ -162,35 +162,35 @@ struct TriggerController {
             let index = (first + offset) % self.readers.count
             let partition = self.readers[index].partition
             guard let group = groups[partition: partition], group.isReadyLeader,
-                let table = catalog.table(streamedBy: partition)
+                let table = catalog.baseTable(ofPartition: partition)
             else { continue }
             do throws(StreamReadError) {
-                try self.readers[index].read(group, table, in: self.region, turn.clocks)
+                try self.readers[index].readNewChanges(group, table, in: self.region, turn.clocks)
             } catch {
                 Self.handleReadError(error, &turn)
             }
-            defer { self.checkpoint(index, group, catalog.version, &turn) }
+            defer { self.checkpointIfDue(readerIndex: index, group, catalogVersion: catalog.version, &turn) }
             let bug = turn.settings.bug
             guard
-                Self.canInvoke(partition, groups, turn.peers, now: turn.now)
+                Self.canInvokeFunctions(for: partition, groups, turn.peers, now: turn.now)
                     || bug == .callWithoutLease,
-                !self.awaitsReports(self.readers[index]),
+                !self.awaitsFailureReports(self.readers[index]),
                 !group.lineage.blocksTrigger(self.readers[index].trigger.number)
                     || bug == .heirOvertakesTrigger
             else { continue }
             for event in self.readers[index].discardExpired(wall: turn.wall, now: turn.now, bug) {
                 // A failure report is not retried, because its destination may not exist.
-                outbox.add(.invokeFunction(self.makeCall(event, index, table, turn.clocks)))
+                outbox.addEffect(.invokeFunction(self.makeInvocation(event, readerIndex: index, table: table, turn.clocks)))
             }
-            let due = self.readers[index].dueEvents(now: turn.now, wall: turn.wall)
+            let due = self.readers[index].collectDueEvents(now: turn.now, wall: turn.wall)
             for (served, (lane, event)) in due.enumerated() {
                 guard self.calls.count - self.reportCount < TriggerLimits.callsMax else {
                     if !isFull { (self.firstInLine, isFull) = (index + min(served, 1), true) }
                     break
                 }
-                let call = self.makeCall(event, index, table, turn.clocks)
+                let call = self.makeInvocation(event, readerIndex: index, table: table, turn.clocks)
                 self.readers[index].markInvoked(lane: lane, call: call.id, now: turn.now)
-                outbox.add(.invokeFunction(call))
+                outbox.addEffect(.invokeFunction(call))
             }
         }
     }
@@ -199,10 +199,10 @@ struct TriggerController {
     ///
     /// A deposed leader would deliver old changes after newer ones. A node without a catalog leader
     /// might invoke a trigger that was removed.
-    private static func canInvoke(
-        _ partition: PartitionID,
-        _ groups: GroupTable,
-        _ peers: Peers,
+    private static func canInvokeFunctions(
+        for partition: PartitionID,
+        _ groups: RaftReplicaRegistry,
+        _ peers: ClusterPeers,
         now: Instant
     ) -> Bool {
         groups[partition]?.hasLeaderLease(peers, now: now) == true && groups[.catalog]?.leader != nil
@@ -211,7 +211,7 @@ struct TriggerController {
     /// Returns whether a reader must wait because too many failure reports are in flight.
     ///
     /// Other readers' reports block it only once the node-wide limit is reached.
-    private func awaitsReports(_ reader: TriggerReader) -> Bool {
+    private func awaitsFailureReports(_ reader: TriggerStreamReader) -> Bool {
         guard self.reportCount >= TriggerLimits.reportsMax, reader.trigger.settings.onFailure != nil
         else { return false }
         guard self.reportCount < TriggerLimits.allReportsMax else { return true }
@@ -221,28 +221,28 @@ struct TriggerController {
         return own.count >= TriggerLimits.reportsMax
     }
 
-    private mutating func makeCall(
+    private mutating func makeInvocation(
         _ event: FunctionEvent,
-        _ index: Int,
-        _ table: TableRecord,
-        _ clocks: Clocks
-    ) -> FunctionCall {
+        readerIndex index: Int,
+        table: TableRecord,
+        _ clocks: NodeClocks
+    ) -> LambdaInvocation {
         let (reader, now) = (self.readers[index], clocks.now)
         var event = event
-        var call = Call(partition: reader.partition, trigger: reader.trigger.number, began: now)
+        var call = Invocation(partition: reader.partition, trigger: reader.trigger.number, began: now)
         let settings = reader.trigger.settings
         var function = settings.function
         switch event {
         case .changes(let changes, _, _), .exported(let changes, _): call.changes = changes.count
         case .abandoned(var batch):
-            batch.mapping = reader.trigger.id(in: self.region, table.id)
+            batch.mapping = reader.trigger.resourceID(in: self.region, table: table.id)
             batch.discardedAt = clocks.wall
             event = .abandoned(batch)
             call.isReport = true
             self.reportCount += 1
             function = settings.onFailure ?? ""
         }
-        return FunctionCall(
+        return LambdaInvocation(
             id: self.calls.insert(call),
             function: function,
             source: table.summary(ofStream: reader.trigger.stream, in: self.region),
@@ -254,40 +254,40 @@ struct TriggerController {
 
     /// Returns whether a call is still needed and cannot be out of order; failure reports have no
     /// order.
-    func mayBegin(_ id: UInt64, _ groups: GroupTable, _ peers: Peers, now: Instant) -> Bool {
+    func mayStartInvocation(_ id: UInt64, _ groups: RaftReplicaRegistry, _ peers: ClusterPeers, now: Instant) -> Bool {
         guard let call = self.calls[id] else { return false }
-        return call.isReport || Self.canInvoke(call.partition, groups, peers, now: now)
+        return call.isReport || Self.canInvokeFunctions(for: call.partition, groups, peers, now: now)
     }
 
     /// Cancels a call that has not left the node, and makes its batch due again.
-    mutating func cancelCall(_ id: UInt64) {
+    mutating func cancelInvocation(_ id: UInt64) {
         guard let call = self.calls.remove(id), let index = self.readerIndex(of: call.trigger, in: call.partition)
         else { return }
-        self.readers[index].cancelCall(id)
+        self.readers[index].cancelInvocation(id)
     }
 
     /// Handles the result of an invocation and starts the next ones.
-    mutating func handleResponse(
+    mutating func handleFunctionResponse(
         _ id: UInt64,
         _ response: FunctionResponse,
         _ catalog: Catalog,
-        _ groups: GroupTable,
-        _ turn: inout Turn,
+        _ groups: RaftReplicaRegistry,
+        _ turn: inout EventLoopContext,
         _ outbox: inout Outbox
     ) {
-        for report in self.finishCall(response, of: id, catalog, turn.clocks) {
-            outbox.add(.invokeFunction(report))
+        for report in self.finishInvocation(response, of: id, catalog, turn.clocks) {
+            outbox.addEffect(.invokeFunction(report))
         }
-        self.step(catalog, groups, &turn, &outbox)
+        self.pollAndInvoke(catalog, groups, &turn, &outbox)
     }
 
     /// Records an invocation's result, and returns the failure reports for any discarded changes.
-    private mutating func finishCall(
+    private mutating func finishInvocation(
         _ response: FunctionResponse,
         of id: UInt64,
         _ catalog: Catalog,
-        _ clocks: Clocks
-    ) -> [FunctionCall] {
+        _ clocks: NodeClocks
+    ) -> [LambdaInvocation] {
         let now = clocks.now
         guard let call = self.calls.remove(id) else { return [] }
         if call.isReport {
@@ -299,13 +299,13 @@ struct TriggerController {
             return []
         }
         guard let index = self.readerIndex(of: call.trigger, in: call.partition),
-            let table = catalog.table(streamedBy: call.partition)
+            let table = catalog.baseTable(ofPartition: call.partition)
         else { return [] }
         var (rules, region) = (self.duplicateRules, self.region)
-        let duplicate = self.readers[index].duplicate(after: response, of: id) { batch in
+        let duplicate = self.readers[index].scheduleRedelivery(after: response, of: id) { batch in
             // Every rule counts the batch, and the oldest that is due repeats it.
             rules.indices.reduce(false) { isHit, rule in
-                rules[rule].hits(batch, of: table.name, in: region, isAvailable: !isHit) || isHit
+                rules[rule].shouldDuplicate(batch, of: table.name, in: region, isAvailable: !isHit) || isHit
             }
         }
         self.duplicateRules = rules
@@ -313,13 +313,13 @@ struct TriggerController {
         let trigger = self.readers[index].trigger
         if trigger.export == nil {
             self.deliveries?.append(
-                contentsOf: outcome.processed.compactMap { DeliveryRecord($0, call.partition, table) }
+                contentsOf: outcome.processed.compactMap { TriggerDeliveryRecord($0, call.partition, table) }
             )
         }
         let rejection: String? = if case .rejected(let text) = response { text } else { nil }
         self.journal.append(
-            TriggerJournal.Entry(
-                trigger: trigger.id(in: self.region, table.id),
+            TriggerInvocationLog.Entry(
+                trigger: trigger.resourceID(in: self.region, table: table.id),
                 table: table.name,
                 function: trigger.settings.function,
                 began: call.began,
@@ -328,17 +328,17 @@ struct TriggerController {
                 error: rejection ?? self.readers[index].counters.lastError
             )
         )
-        return outcome.failureReports.map { self.makeCall($0, index, table, clocks) }
+        return outcome.failureReports.map { self.makeInvocation($0, readerIndex: index, table: table, clocks) }
     }
 
-    private mutating func checkpoint(
-        _ index: Int,
+    private mutating func checkpointIfDue(
+        readerIndex index: Int,
         _ group: PartitionReplica,
-        _ catalog: UInt64,
-        _ turn: inout Turn
+        catalogVersion catalog: UInt64,
+        _ turn: inout EventLoopContext
     ) {
         let bug = turn.settings.bug
-        guard let reached = self.readers[index].dueCheckpoint(now: turn.now, catalog: catalog, bug),
+        guard let reached = self.readers[index].makeCheckpointIfDue(now: turn.now, catalog: catalog, bug),
             group.proposeCheckpoint(reached, &turn)
         else { return }
         self.readers[index].markCheckpointed(reached, now: turn.now)
@@ -347,18 +347,18 @@ struct TriggerController {
     // MARK: Reports
 
     /// Returns the changes that functions processed since the last call.
-    mutating func takeDeliveries() -> [DeliveryRecord] {
+    mutating func takeDeliveryRecords() -> [TriggerDeliveryRecord] {
         guard self.deliveries?.isEmpty == false else { return [] }
         defer { self.deliveries = [] }
         return self.deliveries ?? []
     }
 
     /// All triggers that the catalog names, read here or not.
-    func knownTriggers(_ catalog: Catalog) -> [KnownTrigger] {
-        (catalog.sealedTables + catalog.tables).flatMap { table in
+    func listTriggers(in catalog: Catalog) -> [TriggerOverview] {
+        (catalog.deletedTables + catalog.tables).flatMap { table in
             table.streamReaders.map { trigger in
-                KnownTrigger(
-                    description: trigger.description(in: self.region, table),
+                TriggerOverview(
+                    description: trigger.description(in: self.region, table: table),
                     partitions: catalog.partitionsWithWrites(of: table.id).count,
                     hasEnded: catalog.table(table.id) == nil
                         || trigger.export == nil
@@ -369,37 +369,37 @@ struct TriggerController {
         }
     }
 
-    func reports(_ catalog: Catalog, _ groups: GroupTable, _ peers: Peers, now: Instant)
+    func makeStatusReports(_ catalog: Catalog, _ groups: RaftReplicaRegistry, _ peers: ClusterPeers, now: Instant)
         -> [TriggerReport]
     {
         self.readers.compactMap { reader in
-            guard let table = catalog.table(streamedBy: reader.partition) else { return nil }
+            guard let table = catalog.baseTable(ofPartition: reader.partition) else { return nil }
             let group = groups[partition: reader.partition]
             return TriggerReport(
                 reader,
-                id: reader.trigger.id(in: self.region, table.id),
+                id: reader.trigger.resourceID(in: self.region, table: table.id),
                 isBehind: reader.read.entry <= group?.partition.storeCursor.index ?? 0,
-                isCurrent: Self.canInvoke(reader.partition, groups, peers, now: now)
+                isCurrent: Self.canInvokeFunctions(for: reader.partition, groups, peers, now: now)
             )
-        } + self.retiredReports(catalog, groups, peers, now: now)
+        } + self.reportRetiredPartitions(catalog, groups, peers, now: now)
     }
 
     /// Returns the final counters of triggers that have finished retired partitions.
-    private func retiredReports(_ catalog: Catalog, _ groups: GroupTable, _ peers: Peers, now: Instant)
+    private func reportRetiredPartitions(_ catalog: Catalog, _ groups: RaftReplicaRegistry, _ peers: ClusterPeers, now: Instant)
         -> [TriggerReport]
     {
         catalog.lineage.retired.flatMap { retired -> [TriggerReport] in
             guard let group = groups[partition: retired.id], group.isActiveLeader(peers, now: now),
-                let table = catalog.liveOrSealedTable(retired.table)
+                let table = catalog.liveOrDeletedTable(retired.table)
             else { return [] }
             return table.streamReaders
                 .filter { $0.settings.isEnabled && retired.triggersDone.contains($0.number) }
                 .map { trigger in
                     let state = group.partition.readers[trigger.number]?.state ?? []
                     return TriggerReport(
-                        id: trigger.id(in: self.region, table.id),
+                        id: trigger.resourceID(in: self.region, table: table.id),
                         partition: retired.id,
-                        counters: TriggerReader.checkpointState(state).0
+                        counters: TriggerStreamReader.decodeCheckpointState(state).0
                     )
                 }
         }

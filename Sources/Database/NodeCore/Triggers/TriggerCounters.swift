@@ -18,7 +18,7 @@ public struct TriggerCounters: Equatable, Sendable {
     public internal(set) var hasMissed = false
 
     /// Records the response to a batch and the number of its changes that were processed.
-    mutating func record(_ response: FunctionResponse, processed: Int, of batch: TriggerLane.Batch) {
+    mutating func recordResponse(_ response: FunctionResponse, processed: Int, of batch: TriggerDeliveryQueue.Batch) {
         self.processed += UInt64(processed)
         switch response {
         case .done where processed == batch.changes.count: self.lastError = nil
@@ -54,7 +54,7 @@ public struct TriggerReport: Sendable {
     /// Whether the leader holds its lease and knows the catalog leader, as invocations require.
     public var isCurrent: Bool
 
-    init(_ reader: TriggerReader, id: ResourceID, isBehind: Bool, isCurrent: Bool) {
+    init(_ reader: TriggerStreamReader, id: ResourceID, isBehind: Bool, isCurrent: Bool) {
         self.id = id
         self.partition = reader.partition
         self.counters = reader.counters

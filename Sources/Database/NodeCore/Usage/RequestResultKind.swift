@@ -60,13 +60,13 @@ extension OperationOutcome {
     var itemCount: Int? {
         switch self {
         case .success(.page(let page), _): page.count
-        case .relayed(200, _, let body): Self.itemCount(in: body)
+        case .relayed(200, _, let body): Self.parseItemCount(in: body)
         default: nil
         }
     }
 
     /// Parses `Count` from near the end of a page that another node encoded.
-    private static func itemCount(in body: [UInt8]) -> Int? {
+    private static func parseItemCount(in body: [UInt8]) -> Int? {
         let suffix = Self.countSuffix
         let isDigit = { (byte: UInt8) in byte &- UInt8(ascii: "0") < 10 }
         // Outside of strings only a count puts a digit before a comma.

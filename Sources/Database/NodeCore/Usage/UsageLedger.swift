@@ -11,7 +11,7 @@ import Throttling
 /// No decision of the node depends on it. Units are unscaled, regardless of the capacity scale.
 struct UsageLedger {
     /// Describes which bytes after the partition key identify an item.
-    private enum ItemShape {
+    private enum ItemKeyLayout {
         case table
         /// An entry ends with the key of its table's item, which is no part of the index's key.
         case index(sortKeyCount: Int)
@@ -21,31 +21,31 @@ struct UsageLedger {
     /// reported.
     private static let cellsMax = 32_768
 
-    private var cells: [UsageCell] = []
-    private var index = PositionMap()
+    private var cells: [UsageCounters] = []
+    private var index = DenseIndexMap()
     /// The number of leading cells whose names are resolved.
     private var namedCount = 0
     private var hasDropped = false
 
     /// The hottest partition keys; a write weighs three reads, matching a partition's limits.
-    private var accessedKeys = FrequentKeys(writeWeight: 3)
-    private var accessedItems = FrequentKeys(writeWeight: 3)
-    private var throttledKeys = FrequentKeys(writeWeight: 1)
-    private var throttledItems = FrequentKeys(writeWeight: 1)
+    private var accessedKeys = HeavyHitterSketch(writeWeight: 3)
+    private var accessedItems = HeavyHitterSketch(writeWeight: 3)
+    private var throttledKeys = HeavyHitterSketch(writeWeight: 1)
+    private var throttledItems = HeavyHitterSketch(writeWeight: 1)
     /// The tables and indexes with Contributor Insights, whose items are counted too.
-    private var watched: [TableID: ItemShape] = [:]
+    private var watched: [TableID: ItemKeyLayout] = [:]
     /// The Contributor Insights rule names of each watched table or index.
     private var rules: [TableID: [String]] = [:]
     /// The rankings that a rule change ended early.
-    private var ended: [KeyRanking] = []
+    private var endedRankings: [HotKeyRanking] = []
     private var catalogVersion: UInt64 = 0
 
     // MARK: Counting
 
     @inline(__always)
-    mutating func recordCharge(_ charge: CapacityCharge, source: UsageSource) {
-        let (use, table, halfUnits) = (charge.use, charge.home, UInt64(charge.halfUnits))
-        let position = self.cellIndex(of: table, charge.partition)
+    mutating func recordCharge(_ charge: CapacityCharge, source: CapacityUsageSource) {
+        let (use, table, halfUnits) = (charge.use, charge.tableOrIndex, UInt64(charge.halfUnits))
+        let position = self.findOrCreateCounters(of: table, partition: charge.partition)
         switch (use, source) {
         case (.read, _): self.cells[position].reads.add(halfUnits)
         case (.write, .replication): self.cells[position].replicated.add(halfUnits)
@@ -53,20 +53,20 @@ struct UsageLedger {
         }
         guard let key = charge.key else { return }
         let (reads, writes) = use == .read ? (halfUnits, 0) : (0, halfUnits)
-        self.accessedKeys.add(key, hash: key.token, of: table, reads: reads, writes: writes)
-        guard !self.watched.isEmpty, let hash = self.itemHash(key, of: table) else { return }
-        self.accessedItems.add(key, hash: hash, of: table, reads: reads, writes: writes)
+        self.accessedKeys.recordAccess(key, hash: key.token, of: table, reads: reads, writes: writes)
+        guard !self.watched.isEmpty, let hash = self.hashItemKey(key, of: table) else { return }
+        self.accessedItems.recordAccess(key, hash: hash, of: table, reads: reads, writes: writes)
     }
 
     /// Counts one throttled read or write, of which a request may have several.
     mutating func recordThrottle(
-        _ use: CapacityUse,
+        _ use: CapacityKind,
         _ cause: ThrottleCause,
         of table: TableID,
         in partition: PartitionID?,
         key: ItemKey?
     ) {
-        let position = self.cellIndex(of: table, partition)
+        let position = self.findOrCreateCounters(of: table, partition: partition)
         let known = self.cells[position].throttles.firstIndex { $0.use == use && $0.cause == cause }
         if let known {
             self.cells[position].throttles[known].count += 1
@@ -75,56 +75,56 @@ struct UsageLedger {
         }
         guard let key else { return }
         let (reads, writes): (UInt64, UInt64) = use == .read ? (1, 0) : (0, 1)
-        self.throttledKeys.add(key, hash: key.token, of: table, reads: reads, writes: writes)
-        guard let hash = self.itemHash(key, of: table) else { return }
-        self.throttledItems.add(key, hash: hash, of: table, reads: reads, writes: writes)
+        self.throttledKeys.recordAccess(key, hash: key.token, of: table, reads: reads, writes: writes)
+        guard let hash = self.hashItemKey(key, of: table) else { return }
+        self.throttledItems.recordAccess(key, hash: hash, of: table, reads: reads, writes: writes)
     }
 
-    mutating func recordExpired(_ count: Int, of table: TableID) {
+    mutating func recordTTLDeletions(_ count: Int, of table: TableID) {
         guard count > 0 else { return }
-        let position = self.cellIndex(of: table, nil)
+        let position = self.findOrCreateCounters(of: table, partition: nil)
         self.cells[position].expired += UInt64(count)
     }
 
     /// Counts the result of a GetRecords call.
     mutating func recordStreamRead(records: Int, bytes: Int, of table: TableID) {
-        let position = self.cellIndex(of: table, nil)
+        let position = self.findOrCreateCounters(of: table, partition: nil)
         self.cells[position].records.add(UInt64(records))
         self.cells[position].recordBytes.add(UInt64(bytes))
     }
 
     mutating func recordReplication(bytes: Int, from source: RegionID, of table: TableID) {
-        let position = self.cellIndex(of: table, nil)
-        let arrivals = self.cells[position].ordinal(ofArrivalsFrom: source)
+        let position = self.findOrCreateCounters(of: table, partition: nil)
+        let arrivals = self.cells[position].inboundStatsIndex(for: source)
         self.cells[position].arrivals[arrivals].bytes += UInt64(bytes)
     }
 
-    mutating func recordLag(_ lags: Histogram, from source: RegionID, of table: TableID) {
-        let position = self.cellIndex(of: table, nil)
-        let arrivals = self.cells[position].ordinal(ofArrivalsFrom: source)
+    mutating func recordReplicationLag(_ lags: Histogram, from source: RegionID, of table: TableID) {
+        let position = self.findOrCreateCounters(of: table, partition: nil)
+        let arrivals = self.cells[position].inboundStatsIndex(for: source)
         self.cells[position].arrivals[arrivals].lags.merge(lags)
     }
 
     @inline(__always)
-    private mutating func cellIndex(of table: TableID, _ partition: PartitionID?) -> Int {
-        let position = self.index.position(of: PositionMap.combine(table.number, partition?.number ?? 0))
+    private mutating func findOrCreateCounters(of table: TableID, partition: PartitionID?) -> Int {
+        let position = self.index.findOrAssignIndex(for: DenseIndexMap.combineHashes(table.number, partition?.number ?? 0))
         if position == self.cells.count {
-            self.cells.append(UsageCell(id: table, partition: partition))
+            self.cells.append(UsageCounters(id: table, partition: partition))
         }
         return position
     }
 
     /// Hashes an item's key, or returns nil if items are not counted or the key has no sort key.
-    private func itemHash(_ key: ItemKey, of table: TableID) -> UInt64? {
+    private func hashItemKey(_ key: ItemKey, of table: TableID) -> UInt64? {
         guard let shape = self.watched[table] else { return nil }
         var sort = key.sortKeyBytes
-        if case .index(let count) = shape { sort = Self.leadingValues(count, of: sort) }
+        if case .index(let count) = shape { sort = Self.leadingKeyValues(count, of: sort) }
         guard !sort.isEmpty else { return nil }
         return key.bytes[..<sort.endIndex].withUnsafeBytes { XXHash64.hash($0) }
     }
 
     /// Returns the first `count` encoded values, each of which is terminated by two zero bytes.
-    private static func leadingValues(_ count: Int, of bytes: ArraySlice<UInt8>) -> ArraySlice<UInt8>
+    private static func leadingKeyValues(_ count: Int, of bytes: ArraySlice<UInt8>) -> ArraySlice<UInt8>
     {
         var (end, left) = (bytes.startIndex, count)
         while left > 0, end + 1 < bytes.endIndex {
@@ -138,22 +138,22 @@ struct UsageLedger {
     // MARK: Names
 
     /// Returns whether ``resolveNames(_:)`` has work to do.
-    func isBehind(catalogVersion: UInt64) -> Bool {
+    func needsNameResolution(catalogVersion: UInt64) -> Bool {
         self.namedCount < self.cells.count || catalogVersion != self.catalogVersion
     }
 
     /// Names new cells immediately, because their table may be deleted before they are collected.
     mutating func resolveNames(_ catalog: Catalog) {
         for position in self.namedCount..<self.cells.count {
-            guard let (table, index) = catalog.owner(of: self.cells[position].id) else { continue }
+            guard let (table, index) = catalog.findTableAndIndex(for: self.cells[position].id) else { continue }
             self.cells[position].table = table.name
             self.cells[position].index = index?.name
-            self.cells[position].ordinal = self.cells[position].partition.flatMap(catalog.ordinal)
+            self.cells[position].ordinal = self.cells[position].partition.flatMap(catalog.partitionNumber)
         }
         self.namedCount = self.cells.count
-        if self.cells.count + self.ended.count > Self.cellsMax {
-            _ = self.takeCells()
-            self.ended = []
+        if self.cells.count + self.endedRankings.count > Self.cellsMax {
+            _ = self.takeCounters()
+            self.endedRankings = []
             self.hasDropped = true
         }
         if catalog.version != self.catalogVersion { self.refreshInsightRules(catalog) }
@@ -171,49 +171,49 @@ struct UsageLedger {
         self.watched = [:]
         var rules: [TableID: [String]] = [:]
         for id in candidates.sorted() {
-            guard let (table, index) = catalog.owner(of: id), !table.insightRules(of: id).isEmpty
+            guard let (table, index) = catalog.findTableAndIndex(for: id), !table.insightsRuleNames(of: id).isEmpty
             else { continue }
             let count = index?.definition.keys.sort.count
-            self.watched[id] = count.map { ItemShape.index(sortKeyCount: $0) } ?? .table
-            rules[id] = table.insightRules(of: id)
+            self.watched[id] = count.map { ItemKeyLayout.index(sortKeyCount: $0) } ?? .table
+            rules[id] = table.insightsRuleNames(of: id)
         }
         guard rules != self.rules else { return }
         // Keys are always counted, so reset the counts to exclude traffic from before a new rule.
-        let rankings = self.takeRankings(catalog)
-        self.ended += rankings
+        let rankings = self.takeHotKeyRankings(catalog)
+        self.endedRankings += rankings
         self.rules = rules
     }
 
     // MARK: Pages
 
     /// Returns and resets the usage; key counts keep accumulating unless `withKeys` is set.
-    mutating func takePage(withKeys: Bool, _ catalog: Catalog) -> UsagePage {
+    mutating func takeUsageBatch(withKeys: Bool, _ catalog: Catalog) -> NodeUsageBatch {
         self.resolveNames(catalog)
-        var page = UsagePage(cells: self.takeCells(), hasGap: self.hasDropped)
-        page.rankings = self.ended
-        (self.hasDropped, self.ended) = (false, [])
-        if withKeys { page.rankings += self.takeRankings(catalog) }
+        var page = NodeUsageBatch(cells: self.takeCounters(), hasGap: self.hasDropped)
+        page.rankings = self.endedRankings
+        (self.hasDropped, self.endedRankings) = (false, [])
+        if withKeys { page.rankings += self.takeHotKeyRankings(catalog) }
         return page
     }
 
-    private mutating func takeRankings(_ catalog: Catalog) -> [KeyRanking] {
+    private mutating func takeHotKeyRankings(_ catalog: Catalog) -> [HotKeyRanking] {
         let rules = self.rules
         let length = { (table: TableID) in
-            rules[table] != nil ? KeyRanking.lengthWithInsights : KeyRanking.length
+            rules[table] != nil ? HotKeyRanking.lengthWithInsights : HotKeyRanking.length
         }
-        let rankings: [(KeyRanking.Rule, [FrequentKeys.Ranking])] = [
+        let rankings: [(HotKeyRanking.Rule, [HeavyHitterSketch.Ranking])] = [
             (.accessedKeys, self.accessedKeys.takeRankings(length: length)),
             (.accessedItems, self.accessedItems.takeRankings(length: length)),
             (.throttledKeys, self.throttledKeys.takeRankings(length: length)),
             (.throttledItems, self.throttledItems.takeRankings(length: length)),
         ]
         return rankings.flatMap { rule, rankings in
-            rankings.compactMap { KeyRanking($0, rule, among: rules[$0.table] ?? [], catalog) }
+            rankings.compactMap { HotKeyRanking($0, rule, among: rules[$0.table] ?? [], catalog) }
         }
     }
 
-    private mutating func takeCells() -> [UsageCell] {
-        defer { (self.cells, self.index, self.namedCount) = ([], PositionMap(), 0) }
+    private mutating func takeCounters() -> [UsageCounters] {
+        defer { (self.cells, self.index, self.namedCount) = ([], DenseIndexMap(), 0) }
         return self.cells.filter { !$0.table.isEmpty }
     }
 }

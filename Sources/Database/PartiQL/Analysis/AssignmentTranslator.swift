@@ -5,10 +5,10 @@ import DataModel
 /// `set_add` and `set_delete` become the sections `ADD` and `DELETE`.
 struct AssignmentTranslator {
     var values: LiteralTranslator
-    private var sections: [Section] = []
+    private var sections: [TranslatedAction] = []
     private var targets: [[UInt8]] = []
 
-    private struct Section {
+    private struct TranslatedAction {
         enum Kind: Int { case set, add, delete, remove }
 
         var kind: Kind
@@ -25,9 +25,9 @@ struct AssignmentTranslator {
         case call(String, [AssignedValue])
     }
 
-    static func read(
-        _ changes: [ChangeClauses.Change],
-        _ values: inout LiteralTranslator
+    static func translateAll(
+        _ changes: [DMLClauses.SetOrRemove],
+        literals values: inout LiteralTranslator
     ) throws(StatementError) -> (clause: TranslatedClause, targets: [[UInt8]]) {
         var reader = AssignmentTranslator(values: values)
         for change in changes { try reader.translate(change) }
@@ -35,24 +35,24 @@ struct AssignmentTranslator {
         return (reader.clause, reader.targets)
     }
 
-    private mutating func translate(_ change: ChangeClauses.Change) throws(StatementError) {
+    private mutating func translate(_ change: DMLClauses.SetOrRemove) throws(StatementError) {
         switch change {
         case .remove(let term):
-            self.add(Section(kind: .remove, path: try self.target(term)))
+            self.addAction(TranslatedAction(kind: .remove, path: try self.translateTargetPath(term)))
         case .set(let term, let value):
-            let path = try self.target(term)
-            if let section = try self.setChange(of: path, value) { return self.add(section) }
-            self.add(Section(kind: .set, path: path, operand: try self.assignedValue(value)))
+            let path = try self.translateTargetPath(term)
+            if let section = try self.translateSetFunction(of: path, term: value) { return self.addAction(section) }
+            self.addAction(TranslatedAction(kind: .set, path: path, operand: try self.translateAssignedValue(value)))
         }
     }
 
-    private mutating func add(_ section: Section) {
+    private mutating func addAction(_ section: TranslatedAction) {
         self.sections.append(section)
         self.targets.append(section.path.attribute)
     }
 
-    private func target(_ term: Term) throws(StatementError) -> AttributePath {
-        guard let path = try self.values.path(term) else {
+    private func translateTargetPath(_ term: Term) throws(StatementError) -> AttributePath {
+        guard let path = try self.values.translatePath(term) else {
             preconditionFailure("the grammar lets nothing else stand here")
         }
         return path
@@ -61,30 +61,30 @@ struct AssignmentTranslator {
     // MARK: Sets
 
     /// `path = set_add(path, <<…>>)`; nil for all else.
-    private mutating func setChange(
+    private mutating func translateSetFunction(
         of path: AttributePath,
-        _ term: Term
-    ) throws(StatementError) -> Section? {
+        term: Term
+    ) throws(StatementError) -> TranslatedAction? {
         guard case .call(let name, let arguments) = term.shape else { return nil }
         let function = String(decoding: name, as: UTF8.self).uppercased()
         guard function == "SET_ADD" || function == "SET_DELETE" else { return nil }
         guard arguments.count == 2 else {
-            throw self.values.failure("\(function) must have exactly two arguments", at: term.span)
+            throw self.values.makeError("\(function) must have exactly two arguments", at: term.span)
         }
-        guard try self.values.path(arguments[0]) == path else {
-            throw self.values.failure(
+        guard try self.values.translatePath(arguments[0]) == path else {
+            throw self.values.makeError(
                 "The first argument to \(function) must equal the assignment value",
                 at: term.span
             )
         }
-        guard let value = try self.values.value(arguments[1]), value.type.isSet else {
-            throw self.values.failure(
+        guard let value = try self.values.translateValue(arguments[1]), value.type.isSet else {
+            throw self.values.makeError(
                 "The second argument to \(function) must be a value with type SET",
                 at: arguments[0].span
             )
         }
-        let kind: Section.Kind = function == "SET_ADD" ? .add : .delete
-        return Section(kind: kind, path: path, operand: .value(value))
+        let kind: TranslatedAction.Kind = function == "SET_ADD" ? .add : .delete
+        return TranslatedAction(kind: kind, path: path, operand: .value(value))
     }
 
     // MARK: Operands
@@ -95,48 +95,48 @@ struct AssignmentTranslator {
         "size",
     ]
 
-    private mutating func assignedValue(_ term: Term) throws(StatementError) -> AssignedValue {
-        if let path = try self.values.path(term) { return .path(path) }
-        if let value = try self.values.value(term) { return .value(value) }
+    private mutating func translateAssignedValue(_ term: Term) throws(StatementError) -> AssignedValue {
+        if let path = try self.values.translatePath(term) { return .path(path) }
+        if let value = try self.values.translateValue(term) { return .value(value) }
         switch term.shape {
         case .infix(let symbol, let left, let right):
-            guard symbol == .plus || symbol == .minus else { throw self.unsupported(symbol) }
-            return .sum(symbol, try self.assignedValue(left), try self.assignedValue(right))
+            guard symbol == .plus || symbol == .minus else { throw self.unsupportedOperatorError(symbol) }
+            return .sum(symbol, try self.translateAssignedValue(left), try self.translateAssignedValue(right))
         case .prefix(let symbol, let inner):
-            guard symbol != .not else { throw self.unsupported(symbol) }
-            _ = try self.assignedValue(inner)
+            guard symbol != .not else { throw self.unsupportedOperatorError(symbol) }
+            _ = try self.translateAssignedValue(inner)
             throw StatementError(
                 "Incorrect number of operands for operator or function; operator or function: "
                     + "\(symbol.rawValue), number of operands: 1",
                 at: term.span
             )
-        case .call(let name, let arguments): return try self.call(name, arguments, term.span)
+        case .call(let name, let arguments): return try self.translateCall(name, arguments: arguments, at: term.span)
         case .isType:
             throw StatementError(
                 "IS operator is not supported in update expressions",
                 at: term.span
             )
-        case .between: throw self.unsupported(.and)
+        case .between: throw self.unsupportedOperatorError(.and)
         case .missing:
             throw StatementError("MISSING must be compared using IS operator", at: term.span)
         case .unsupported(let name):
             let name = String(decoding: name, as: UTF8.self)
-            throw self.values.failure("Unsupported token in expression: \(name)", at: term.span)
+            throw self.values.makeError("Unsupported token in expression: \(name)", at: term.span)
         default: throw StatementError("A statement cannot be used as a value", at: term.span)
         }
     }
 
-    private func unsupported(_ symbol: Operator) -> StatementError {
+    private func unsupportedOperatorError(_ symbol: Operator) -> StatementError {
         StatementError("Unsupported operator in Update Expression. Operator: \(symbol.rawValue)")
     }
 
-    private mutating func call(
+    private mutating func translateCall(
         _ name: [UInt8],
-        _ arguments: [Term],
-        _ span: Range<Int>
+        arguments: [Term],
+        at span: Range<Int>
     ) throws(StatementError) -> AssignedValue {
         var operands: [AssignedValue] = []
-        for argument in arguments { operands.append(try self.assignedValue(argument)) }
+        for argument in arguments { operands.append(try self.translateAssignedValue(argument)) }
         let function = String(decoding: name, as: UTF8.self)
         if Self.conditions.contains(function) {
             throw StatementError(
@@ -145,7 +145,7 @@ struct AssignmentTranslator {
             )
         }
         guard Self.functions.contains(function) else {
-            throw self.values.failure("Unrecognized function: \(function)", at: span)
+            throw self.values.makeError("Unrecognized function: \(function)", at: span)
         }
         guard operands.count == 2 else {
             throw StatementError(
@@ -162,35 +162,35 @@ struct AssignmentTranslator {
     private var clause: TranslatedClause {
         var clause = TranslatedClause("u")
         for (kind, name) in [
-            (Section.Kind.set, "SET "), (.add, "ADD "), (.delete, "DELETE "), (.remove, "REMOVE "),
+            (TranslatedAction.Kind.set, "SET "), (.add, "ADD "), (.delete, "DELETE "), (.remove, "REMOVE "),
         ] {
             for (index, section) in self.sections.filter({ $0.kind == kind }).enumerated() {
                 clause.append(index > 0 ? ", " : clause.text.isEmpty ? name : " " + name)
                 clause.append(section.path)
                 guard let operand = section.operand else { continue }
                 clause.append(kind == .set ? " = " : " ")
-                Self.write(operand, to: &clause)
+                Self.writeOperand(operand, to: &clause)
             }
         }
         return clause
     }
 
-    private static func write(_ operand: AssignedValue, to clause: inout TranslatedClause) {
+    private static func writeOperand(_ operand: AssignedValue, to clause: inout TranslatedClause) {
         switch operand {
         case .path(let path): clause.append(path)
         case .value(let value): clause.append(value: value)
         case .sum(let symbol, let left, let right):
-            self.write(left, to: &clause)
+            self.writeOperand(left, to: &clause)
             clause.append(" \(symbol.rawValue) ")
-            guard case .sum = right else { return self.write(right, to: &clause) }
+            guard case .sum = right else { return self.writeOperand(right, to: &clause) }
             clause.append("(")
-            self.write(right, to: &clause)
+            self.writeOperand(right, to: &clause)
             clause.append(")")
         case .call(let name, let operands):
             clause.append(name + "(")
-            self.write(operands[0], to: &clause)
+            self.writeOperand(operands[0], to: &clause)
             clause.append(", ")
-            self.write(operands[1], to: &clause)
+            self.writeOperand(operands[1], to: &clause)
             clause.append(")")
         }
     }

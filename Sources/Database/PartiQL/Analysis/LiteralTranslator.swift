@@ -5,28 +5,28 @@ struct LiteralTranslator {
     let text: [UInt8]
     let parameters: [AttributeValue]
     /// Parameters that were used so far, to be compared with those that were sent.
-    private(set) var used = 0
+    private(set) var usedParameterCount = 0
 
-    func failure(_ message: String, at span: Range<Int>) -> StatementError {
+    func makeError(_ message: String, at span: Range<Int>) -> StatementError {
         StatementError(message + StatementSourceLocation(span, in: self.text).suffix, at: span)
     }
 
-    mutating func parameter(_ index: Int) throws(StatementError) -> AttributeValue {
+    mutating func resolveParameter(_ index: Int) throws(StatementError) -> AttributeValue {
         guard index < self.parameters.count else { throw .wrongParameterCount }
-        self.used = max(self.used, index + 1)
+        self.usedParameterCount = max(self.usedParameterCount, index + 1)
         return self.parameters[index]
     }
 
     /// Converts a term to a value, or returns nil if it is not one.
-    mutating func value(_ term: Term) throws(StatementError) -> AttributeValue? {
-        if case .parameter(let index) = term.shape { return try self.parameter(index) }
-        return term.isValue ? try self.literal(term, "root", depth: 0) : nil
+    mutating func translateValue(_ term: Term) throws(StatementError) -> AttributeValue? {
+        if case .parameter(let index) = term.shape { return try self.resolveParameter(index) }
+        return term.isValue ? try self.translateLiteral(term, path: "root", depth: 0) : nil
     }
 
     /// Converts a literal; `path` locates it within the outermost literal for error messages.
-    mutating func literal(
+    mutating func translateLiteral(
         _ term: Term,
-        _ path: String,
+        path: String,
         depth: Int
     ) throws(StatementError) -> AttributeValue {
         // An empty container counts as a level too, although it has no element to fail this check.
@@ -35,32 +35,32 @@ struct LiteralTranslator {
         }
         switch term.shape {
         case .text(let bytes): return .string(bytes)
-        case .number(let digits): return .number(try self.number(digits, path, term.span))
+        case .number(let digits): return .number(try self.parseNumber(digits, path: path, at: term.span))
         case .bool(let value): return .bool(value)
         case .null: return .null
         case .list(let terms):
             var elements: [AttributeValue] = []
             for (index, element) in terms.enumerated() {
-                elements.append(try self.literal(element, "\(path)[\(index)]", depth: depth + 1))
+                elements.append(try self.translateLiteral(element, path: "\(path)[\(index)]", depth: depth + 1))
             }
             return .list(elements)
-        case .bag(let terms): return try self.bag(terms, path)
+        case .bag(let terms): return try self.translateSet(terms, path: path)
         case .structure(let members):
-            return .map(try self.map(members, path, at: term.span, depth: depth))
+            return .map(try self.translateMap(members, path: path, at: term.span, depth: depth))
         case .ion:
-            let type = self.ionType(self.text[term.span].dropFirst().dropLast())
-            throw self.failure(
+            let type = self.ionTypeName(self.text[term.span].dropFirst().dropLast())
+            throw self.makeError(
                 "Ion Literals are not supported: \(type) under key \(path)",
                 at: term.span
             )
         default:
-            let name = self.name(of: term, isOutermost: depth == 0)
-            throw self.failure("Unsupported data type: \(name) under key \(path)", at: term.span)
+            let name = self.termNameForError(term, isOutermost: depth == 0)
+            throw self.makeError("Unsupported data type: \(name) under key \(path)", at: term.span)
         }
     }
 
     /// The type of a literal between backticks, by its first letter.
-    private func ionType(_ text: ArraySlice<UInt8>) -> String {
+    private func ionTypeName(_ text: ArraySlice<UInt8>) -> String {
         switch text.first ?? 0 {
         case UInt8(ascii: "{"): "STRUCT"
         case UInt8(ascii: "["): "LIST"
@@ -73,7 +73,7 @@ struct LiteralTranslator {
     }
 
     /// Returns DynamoDB's name for a term that is not a value.
-    private func name(of term: Term, isOutermost: Bool) -> String {
+    private func termNameForError(_ term: Term, isOutermost: Bool) -> String {
         switch term.shape {
         case .name(let name): String(decoding: name, as: UTF8.self)
         case .call(let name, _) where isOutermost: String(decoding: name, as: UTF8.self)
@@ -85,17 +85,17 @@ struct LiteralTranslator {
         }
     }
 
-    mutating func map(
+    mutating func translateMap(
         _ members: [(key: Term, value: Term)],
-        _ path: String,
+        path: String,
         at span: Range<Int>,
         depth: Int
     ) throws(StatementError) -> AttributeMap {
         var entries: [(name: [UInt8], value: AttributeValue)] = []
         for member in members {
-            let name = try self.key(member.key, path)
+            let name = try self.translateMapKey(member.key, path: path)
             let text = String(decoding: name, as: UTF8.self)
-            let value = try self.literal(member.value, "\(path).\(text)", depth: depth + 1)
+            let value = try self.translateLiteral(member.value, path: "\(path).\(text)", depth: depth + 1)
             entries.append((name, value))
         }
         let map = AttributeMap(entries)
@@ -105,9 +105,9 @@ struct LiteralTranslator {
         return map
     }
 
-    func key(_ term: Term, _ path: String) throws(StatementError) -> [UInt8] {
+    func translateMapKey(_ term: Term, path: String) throws(StatementError) -> [UInt8] {
         guard case .text(let name) = term.shape else {
-            throw self.failure(
+            throw self.makeError(
                 "The keys of a map are texts in single quotes, under \(path)",
                 at: term.span
             )
@@ -125,16 +125,16 @@ struct LiteralTranslator {
     ) -> StatementError {
         var seen: Set<[UInt8]> = []
         let name = names.first { !seen.insert($0).inserted } ?? []
-        return self.failure(
+        return self.makeError(
             "Duplicate keys in tuple. Key: \(String(decoding: name, as: UTF8.self)) under \(path)",
             at: span
         )
     }
 
-    private func number(
+    private func parseNumber(
         _ digits: [UInt8],
-        _ path: String,
-        _ span: Range<Int>
+        path: String,
+        at span: Range<Int>
     ) throws(StatementError) -> DecimalNumber {
         let number: DecimalNumber
         do throws(NumberError) {
@@ -147,7 +147,7 @@ struct LiteralTranslator {
             $0 == UInt8(ascii: ".") || $0 | 0x20 == UInt8(ascii: "e")
         }
         if number == .zero, isDecimal, digits.first == UInt8(ascii: "-") {
-            throw self.failure(
+            throw self.makeError(
                 "Negative zero decimal is not supported under key \(path)",
                 at: span
             )
@@ -161,9 +161,9 @@ struct LiteralTranslator {
         "Unsupported data type in Bag. DynamoDB only supports either numbers or strings in bags"
 
     /// `<<1, 2>>` or `<<'a', 'b'>>`.
-    private mutating func bag(
+    private mutating func translateSet(
         _ terms: [Term],
-        _ path: String
+        path: String
     ) throws(StatementError) -> AttributeValue {
         var texts: [[UInt8]] = []
         var numbers: [DecimalNumber] = []
@@ -174,17 +174,17 @@ struct LiteralTranslator {
                 texts.append(text)
                 shown.append(String(decoding: text, as: UTF8.self))
             case .number(let digits):
-                numbers.append(try self.number(digits, path, term.span))
+                numbers.append(try self.parseNumber(digits, path: path, at: term.span))
                 shown.append(String(decoding: digits, as: UTF8.self))
-            case .parameter: throw self.failure(Self.mixedBag, at: term.span)
+            case .parameter: throw self.makeError(Self.mixedBag, at: term.span)
             default: throw StatementError(Self.mixedBag, at: term.span)
             }
         }
         guard !shown.isEmpty else { throw StatementError("Empty bags are not supported") }
         guard texts.isEmpty || numbers.isEmpty else { throw StatementError(Self.mixedBag) }
         let isDistinct =
-            AttributeValue.canonical(texts).count == texts.count
-            && AttributeValue.canonical(numbers).count == numbers.count
+            AttributeValue.sortedUnique(texts).count == texts.count
+            && AttributeValue.sortedUnique(numbers).count == numbers.count
         guard isDistinct else {
             let list = shown.joined(separator: ", ")
             throw StatementError(

@@ -40,38 +40,38 @@ extension TranslatedClause {
 
 extension LiteralTranslator {
     /// Converts a term to a path, or returns nil if it is not one.
-    func path(_ term: Term) throws(StatementError) -> AttributePath? {
+    func translatePath(_ term: Term) throws(StatementError) -> AttributePath? {
         switch term.shape {
-        case .name(let name): return AttributePath(attribute: try self.component(name))
+        case .name(let name): return AttributePath(attribute: try self.validatePathComponent(name))
         case .path(let root, let steps):
             guard case .name(let name) = root.shape else {
-                throw self.failure("Unexpected path component", at: root.span)
+                throw self.makeError("Unexpected path component", at: root.span)
             }
-            var path = AttributePath(attribute: try self.component(name))
-            for step in steps { path.steps.append(try self.step(step)) }
+            var path = AttributePath(attribute: try self.validatePathComponent(name))
+            for step in steps { path.steps.append(try self.translatePathStep(step)) }
             return path
         default: return nil
         }
     }
 
-    private func component(_ name: [UInt8]) throws(StatementError) -> [UInt8] {
+    private func validatePathComponent(_ name: [UInt8]) throws(StatementError) -> [UInt8] {
         guard !name.isEmpty else {
             throw StatementError("Path component cannot be an empty string")
         }
         return name
     }
 
-    private func step(_ step: Term.Step) throws(StatementError) -> AttributePath.Step {
+    private func translatePathStep(_ step: Term.PathAccessor) throws(StatementError) -> AttributePath.Step {
         switch step {
-        case .name(let name): return .name(try self.component(name))
-        case .all(let span): throw self.failure("Unexpected path component", at: span)
+        case .name(let name): return .name(try self.validatePathComponent(name))
+        case .all(let span): throw self.makeError("Unexpected path component", at: span)
         case .element(let term):
             switch term.shape {
-            case .name(let name), .text(let name): return .name(try self.component(name))
+            case .name(let name), .text(let name): return .name(try self.validatePathComponent(name))
             case .number(let digits):
                 if digits.first == UInt8(ascii: "-") {
                     let text = String(decoding: digits, as: UTF8.self)
-                    throw self.failure(
+                    throw self.makeError(
                         "List index is not within the allowable range; index: [\(text)]",
                         at: term.span
                     )
@@ -80,7 +80,7 @@ extension LiteralTranslator {
                 return .index(digits)
             default: break
             }
-            throw self.failure("Unexpected path component", at: term.span)
+            throw self.makeError("Unexpected path component", at: term.span)
         }
     }
 }

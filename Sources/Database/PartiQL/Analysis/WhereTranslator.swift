@@ -8,23 +8,23 @@ struct WhereTranslator {
     var values: LiteralTranslator
     private(set) var clause = TranslatedClause("w")
 
-    static func read(
+    static func translate(
         _ term: Term,
-        _ values: inout LiteralTranslator
+        literals values: inout LiteralTranslator
     ) throws(StatementError) -> WhereCondition {
         var reader = WhereTranslator(values: values)
-        guard reader.isCondition(term), !reader.isSize(term) else {
+        guard reader.isCondition(term), !reader.isSizeCall(term) else {
             throw StatementError(
                 "WHERE clause must contain an expression that resolves to a boolean",
                 at: term.span
             )
         }
-        let logic = try reader.condition(term)
+        let logic = try reader.translateCondition(term)
         values = reader.values
         return WhereCondition(clause: reader.clause, logic: logic)
     }
 
-    private func isSize(_ term: Term) -> Bool {
+    private func isSizeCall(_ term: Term) -> Bool {
         if case .call(let name, _) = term.shape { name.elementsEqual("size".utf8) } else { false }
     }
 
@@ -40,49 +40,49 @@ struct WhereTranslator {
 
     // MARK: Conditions
 
-    private mutating func condition(_ term: Term) throws(StatementError) -> KeyPredicate {
+    private mutating func translateCondition(_ term: Term) throws(StatementError) -> KeyPredicate {
         switch term.shape {
         case .infix(.and, let left, let right):
-            try self.checkConditions(left, right)
-            let first = try self.parenthesized(left, ifIs: .or)
+            try self.requireBooleanOperands(left, right)
+            let first = try self.translateSubcondition(left, parenthesizing: .or)
             self.clause.append(" AND ")
-            return .and(first, try self.parenthesized(right, ifIs: .or))
+            return .and(first, try self.translateSubcondition(right, parenthesizing: .or))
         case .infix(.or, let left, let right):
-            try self.checkConditions(left, right)
-            let first = try self.condition(left)
+            try self.requireBooleanOperands(left, right)
+            let first = try self.translateCondition(left)
             self.clause.append(" OR ")
-            return .or(first, try self.condition(right))
-        case .prefix(.not, let inner): return try self.negation(inner)
+            return .or(first, try self.translateCondition(right))
+        case .prefix(.not, let inner): return try self.translateNot(inner)
         case .infix(let symbol, let left, let right):
-            return try self.comparison(symbol, left, right)
-        case .between(let value, let low, let high): return try self.between(value, low, high)
-        case .isType(let value, let type): return try self.typeTest(value, type)
+            return try self.translateComparison(symbol, left: left, right: right)
+        case .between(let value, let low, let high): return try self.translateBetween(value, low: low, high: high)
+        case .isType(let value, let type): return try self.translateTypeTest(value, type: type)
         default:
             let before = self.clause.names.count
-            let paths = try self.operand(term)
-            return Self.beginsWithPredicate(term, paths, self.clause, before) ?? Self.nonKeyPredicate(paths)
+            let paths = try self.translateOperand(term)
+            return Self.beginsWithPredicate(term, paths: paths, clause: self.clause, namesBefore: before) ?? Self.nonKeyPredicate(paths)
         }
     }
 
-    private func checkConditions(_ left: Term, _ right: Term) throws(StatementError) {
+    private func requireBooleanOperands(_ left: Term, _ right: Term) throws(StatementError) {
         for term in [left, right] where !self.isCondition(term) {
             throw StatementError("The arguments to AND/OR must be Expressions", at: term.span)
         }
     }
 
     /// A condition that needs parentheses when it is of a looser operator, or of another `AND`.
-    private mutating func parenthesized(
+    private mutating func translateSubcondition(
         _ term: Term,
-        ifIs loose: Operator
+        parenthesizing loose: Operator
     ) throws(StatementError) -> KeyPredicate {
-        guard case .infix(loose, _, _) = term.shape else { return try self.condition(term) }
+        guard case .infix(loose, _, _) = term.shape else { return try self.translateCondition(term) }
         self.clause.append("(")
-        let logic = try self.condition(term)
+        let logic = try self.translateCondition(term)
         self.clause.append(")")
         return logic
     }
 
-    private mutating func negation(_ inner: Term) throws(StatementError) -> KeyPredicate {
+    private mutating func translateNot(_ inner: Term) throws(StatementError) -> KeyPredicate {
         guard self.isCondition(inner) else {
             throw StatementError(
                 "The argument to NOT must be a Type or Expression",
@@ -93,36 +93,36 @@ struct WhereTranslator {
         switch inner.shape {
         case .infix(.and, _, _), .infix(.or, _, _):
             self.clause.append("(")
-            let logic = try self.condition(inner)
+            let logic = try self.translateCondition(inner)
             self.clause.append(")")
             return .filter(names: logic.names)
         default:
-            let logic = try self.condition(inner)
+            let logic = try self.translateCondition(inner)
             return .other(names: logic.names, nested: logic.nested)
         }
     }
 
     // MARK: Comparisons
 
-    private mutating func comparison(
+    private mutating func translateComparison(
         _ symbol: Operator,
-        _ left: Term,
-        _ right: Term
+        left: Term,
+        right: Term
     ) throws(StatementError) -> KeyPredicate {
         switch symbol {
         case .equal, .notEqual, .less, .lessOrEqual, .greater, .greaterOrEqual: break
-        case .isIn: return try self.membership(left, right)
-        default: throw self.unsupported(symbol, at: left.span)
+        case .isIn: return try self.translateIn(left, members: right)
+        default: throw self.unsupportedOperatorError(symbol, at: left.span)
         }
         let valuesBefore = self.clause.values.count
-        let first = try self.operand(left)
+        let first = try self.translateOperand(left)
         self.clause.append(" \(symbol.rawValue) ")
-        let second = try self.operand(right)
+        let second = try self.translateOperand(right)
         let paths = first + second
         let value = self.clause.values.count == valuesBefore + 1 ? self.clause.values.last : nil
         if let value, paths.count == 1, paths[0].steps.isEmpty,
             left.isPath && right.isValue || left.isValue && right.isPath,
-            let bounds = Self.bounds(symbol, value, isMirrored: !left.isPath)
+            let bounds = Self.sortKeyBounds(for: symbol, value: value, isMirrored: !left.isPath)
         {
             return .bounds(name: paths[0].attribute, bounds)
         }
@@ -136,9 +136,9 @@ struct WhereTranslator {
         return .other(names: paths.map(\.attribute), nested: nested.map(\.attribute))
     }
 
-    private static func bounds(
-        _ symbol: Operator,
-        _ value: AttributeValue,
+    private static func sortKeyBounds(
+        for symbol: Operator,
+        value: AttributeValue,
         isMirrored: Bool
     ) -> SortKeyBounds? {
         switch symbol {
@@ -151,9 +151,9 @@ struct WhereTranslator {
         }
     }
 
-    private mutating func membership(
+    private mutating func translateIn(
         _ value: Term,
-        _ members: Term
+        members: Term
     ) throws(StatementError) -> KeyPredicate {
         guard case .list(let terms) = members.shape, !terms.isEmpty else {
             throw StatementError(
@@ -162,11 +162,11 @@ struct WhereTranslator {
             )
         }
         let valuesBefore = self.clause.values.count
-        var paths = try self.operand(value)
+        var paths = try self.translateOperand(value)
         self.clause.append(" IN (")
         for (index, term) in terms.enumerated() {
             if index > 0 { self.clause.append(", ") }
-            paths += try self.operand(term)
+            paths += try self.translateOperand(term)
         }
         self.clause.append(")")
         let found = Array(self.clause.values.dropFirst(valuesBefore))
@@ -176,17 +176,17 @@ struct WhereTranslator {
         return Self.nonKeyPredicate(paths)
     }
 
-    private mutating func between(
+    private mutating func translateBetween(
         _ value: Term,
-        _ low: Term,
-        _ high: Term
+        low: Term,
+        high: Term
     ) throws(StatementError) -> KeyPredicate {
         let valuesBefore = self.clause.values.count
-        var paths = try self.operand(value)
+        var paths = try self.translateOperand(value)
         self.clause.append(" BETWEEN ")
-        paths += try self.operand(low)
+        paths += try self.translateOperand(low)
         self.clause.append(" AND ")
-        paths += try self.operand(high)
+        paths += try self.translateOperand(high)
         let found = Array(self.clause.values.dropFirst(valuesBefore))
         if value.isPath, paths[0].steps.isEmpty, low.isValue, high.isValue {
             return .bounds(name: paths[0].attribute, .between(found[0], found[1]))
@@ -197,9 +197,9 @@ struct WhereTranslator {
     // MARK: Types
 
     /// Translates an `IS` test, and rejects the types that DynamoDB does not support.
-    private mutating func typeTest(
+    private mutating func translateTypeTest(
         _ value: Term,
-        _ type: TypeName
+        type: TypeName
     ) throws(StatementError) -> KeyPredicate {
         guard value.isPath || self.isLiteral(value) else {
             throw StatementError(
@@ -208,14 +208,14 @@ struct WhereTranslator {
             )
         }
         guard let code = type.code else {
-            throw self.values.failure(
+            throw self.values.makeError(
                 "Unsupported data type for IS operator: \(type.typeName). Supported data types are "
                     + "[MISSING, NULL, BOOLEAN, BLOB, STRING, NUMERIC, STRUCT, TUPLE, LIST]",
                 at: value.span
             )
         }
         self.clause.append(code.isEmpty ? "attribute_not_exists(" : "attribute_type(")
-        let paths = try self.operand(value)
+        let paths = try self.translateOperand(value)
         if !code.isEmpty {
             self.clause.append(", ")
             self.clause.append(value: .string(Array(code.utf8)))
@@ -233,7 +233,7 @@ struct WhereTranslator {
 
     // MARK: Operands
 
-    private func unsupported(_ symbol: Operator, at span: Range<Int>) -> StatementError {
+    private func unsupportedOperatorError(_ symbol: Operator, at span: Range<Int>) -> StatementError {
         StatementError(
             "Unsupported operator in Condition Expression. Operator: \(symbol.rawValue)",
             at: span
@@ -243,32 +243,32 @@ struct WhereTranslator {
     /// Writes an operand.
     ///
     /// - Returns: the paths in it.
-    private mutating func operand(_ term: Term) throws(StatementError) -> [AttributePath] {
-        if let path = try self.values.path(term) {
+    private mutating func translateOperand(_ term: Term) throws(StatementError) -> [AttributePath] {
+        if let path = try self.values.translatePath(term) {
             self.clause.append(path)
             return [path]
         }
-        if let value = try self.values.value(term) {
+        if let value = try self.values.translateValue(term) {
             self.clause.append(value: value)
             return []
         }
         switch term.shape {
-        case .call(let name, let arguments): return try self.call(name, arguments, term.span)
+        case .call(let name, let arguments): return try self.translateCall(name, arguments: arguments, at: term.span)
         case .missing:
             throw StatementError("MISSING must be compared using IS operator", at: term.span)
         case .prefix(let symbol, _) where symbol != .not:
-            throw self.unsupported(symbol, at: term.span)
+            throw self.unsupportedOperatorError(symbol, at: term.span)
         case .infix(let symbol, _, _) where !symbol.isBoolean:
-            throw self.unsupported(symbol, at: term.span)
+            throw self.unsupportedOperatorError(symbol, at: term.span)
         case .prefix, .infix, .between, .isType:
             // The condition's Boolean result is the operand.
             self.clause.append("(")
-            let logic = try self.condition(term)
+            let logic = try self.translateCondition(term)
             self.clause.append(")")
             return logic.names.map { AttributePath(attribute: $0) }
         case .unsupported(let name):
             let name = String(decoding: name, as: UTF8.self)
-            throw self.values.failure("Unsupported token in expression: \(name)", at: term.span)
+            throw self.values.makeError("Unsupported token in expression: \(name)", at: term.span)
         case .statement:
             throw StatementError("A SELECT can only stand in EXISTS()", at: term.span)
         case .text, .number, .bool, .null, .ion, .name, .path, .parameter, .list, .bag,
@@ -282,21 +282,21 @@ struct WhereTranslator {
         "size", "list_append", "if_not_exists",
     ].map { Array($0.utf8) }
 
-    private mutating func call(
+    private mutating func translateCall(
         _ name: [UInt8],
-        _ arguments: [Term],
-        _ span: Range<Int>
+        arguments: [Term],
+        at span: Range<Int>
     ) throws(StatementError) -> [AttributePath] {
         let function = String(decoding: name, as: UTF8.self)
         self.clause.append(function + "(")
         var paths: [AttributePath] = []
         for (index, argument) in arguments.enumerated() {
             if index > 0 { self.clause.append(", ") }
-            paths += try self.operand(argument)
+            paths += try self.translateOperand(argument)
         }
         self.clause.append(")")
         guard Self.functions.contains(name) else {
-            throw self.values.failure("Unrecognized function: \(function)", at: span)
+            throw self.values.makeError("Unrecognized function: \(function)", at: span)
         }
         return paths
     }
@@ -304,9 +304,9 @@ struct WhereTranslator {
     /// `begins_with(attribute, value)` as a key condition could have it.
     private static func beginsWithPredicate(
         _ term: Term,
-        _ paths: [AttributePath],
-        _ clause: TranslatedClause,
-        _ namesBefore: Int
+        paths: [AttributePath],
+        clause: TranslatedClause,
+        namesBefore: Int
     ) -> KeyPredicate? {
         guard case .call(let name, let arguments) = term.shape,
             name.elementsEqual("begins_with".utf8), arguments.count == 2, arguments[0].isPath,

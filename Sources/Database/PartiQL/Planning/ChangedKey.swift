@@ -3,7 +3,7 @@ public import DataModel
 extension WhereCondition {
     /// Returns the key of the single item selected, and whether the condition has further
     /// predicates.
-    public func key(_ schema: KeySchema) throws(StatementError) -> (key: Item, isConditional: Bool)
+    public func extractPrimaryKey(_ schema: KeySchema) throws(StatementError) -> (key: Item, isConditional: Bool)
     {
         var key = AttributeMap()
         var isConditional = false
@@ -23,7 +23,7 @@ extension WhereCondition {
         guard key.count == schema.attributes.count else { throw .incompleteKey }
         for attribute in schema.attributes.reversed() {
             guard let value = key[attribute.name] else { continue }
-            try StatementError.check(value.type, attribute)
+            try StatementError.checkKeyType(value.type, against: attribute)
         }
         return (Item(key), isConditional)
     }
@@ -37,7 +37,7 @@ extension StatementError {
 
 extension UpdateOrDeleteStatement {
     /// Rejects a `RETURNING` clause that DELETE does not support.
-    public func checkDeletion() throws(StatementError) {
+    public func checkDeleteReturning() throws(StatementError) {
         guard let returning, returning != .allOld else { return }
         throw StatementError(
             "Invalid returning clause: RETURNING \(returning.rawValue). Only RETURNING ALL OLD * "
@@ -46,21 +46,21 @@ extension UpdateOrDeleteStatement {
     }
 
     /// Returns the changed item's key, and whether `WHERE` has further predicates.
-    public func key(_ schema: KeySchema) throws(StatementError) -> (key: Item, isConditional: Bool)
+    public func extractPrimaryKey(_ schema: KeySchema) throws(StatementError) -> (key: Item, isConditional: Bool)
     {
         guard let condition = self.condition else { throw .incompleteKey }
-        return try condition.key(schema)
+        return try condition.extractPrimaryKey(schema)
     }
 
     /// Returns a key attribute that the update would change, preferring the sort key.
-    public func changedKey(_ schema: KeySchema) -> [UInt8]? {
+    public func updatedKeyAttribute(_ schema: KeySchema) -> [UInt8]? {
         schema.attributes.reversed().map(\.name).first(where: self.targets.contains)
     }
 }
 
 extension InsertStatement {
     /// Rejects an item whose key is missing or mistyped.
-    public func check(_ schema: KeySchema) throws(StatementError) {
+    public func validateKey(against schema: KeySchema) throws(StatementError) {
         for attribute in schema.attributes {
             guard let value = self.item[attribute.name] else {
                 throw StatementError(
@@ -68,7 +68,7 @@ extension InsertStatement {
                         + String(decoding: attribute.name, as: UTF8.self)
                 )
             }
-            guard value.type == attribute.type.attributeType else { throw .keyType(attribute) }
+            guard value.type == attribute.type.attributeType else { throw .keyTypeMismatch(attribute) }
         }
     }
 }

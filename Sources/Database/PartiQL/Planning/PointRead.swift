@@ -7,15 +7,15 @@ public import DataModel
 /// Any other or possibly invalid statement yields nil and takes the general path.
 public struct PointRead: Equatable, Sendable {
     public let table: String
-    private let first: Equality
-    private let second: Equality?
+    private let first: EqualityPredicate
+    private let second: EqualityPredicate?
 
-    private struct Equality: Equatable {
+    private struct EqualityPredicate: Equatable {
         let name: [UInt8]
         let value: AttributeValue
 
         /// Whether this gives the key attribute a value that is certainly valid.
-        func fits(_ key: KeyAttribute) -> Bool {
+        func matchesKeyAttribute(_ key: KeyAttribute) -> Bool {
             guard self.name == key.name else { return false }
             return switch (key.type, self.value) {
             case (.string, .string(let bytes)), (.binary, .binary(let bytes)):
@@ -27,42 +27,42 @@ public struct PointRead: Equatable, Sendable {
     }
 
     public init?(parsing text: [UInt8], parameters: [AttributeValue]) {
-        guard let tokens = try? Lexer.tokens(of: text) else { return nil }
+        guard let tokens = try? Lexer.tokenize(text) else { return nil }
         var cursor = TokenCursor(text: text, parameters: parameters, tokens: tokens)
         guard cursor.accept(.select), cursor.accept(.star), cursor.accept(.from),
-            let table = cursor.name(), StatementText.isTableName(table), cursor.accept(.where),
-            let first = cursor.equality()
+            let table = cursor.parseName(), StatementText.isTableName(table), cursor.accept(.where),
+            let first = cursor.parseEquality()
         else { return nil }
         self.table = String(decoding: table, as: UTF8.self)
         self.first = first
         let isTwofold = cursor.accept(.and)
-        self.second = isTwofold ? cursor.equality() : nil
+        self.second = isTwofold ? cursor.parseEquality() : nil
         guard !isTwofold || self.second != nil, cursor.accept(.end),
             cursor.usedParameters == parameters.count
         else { return nil }
     }
 
     /// Returns the requested key, or nil unless it is exactly the table's primary key.
-    public func key(_ schema: KeySchema) -> Item? {
+    public func primaryKey(for schema: KeySchema) -> Item? {
         guard let sortKey = schema.sortKey else {
-            guard self.second == nil, self.first.fits(schema.partitionKey) else { return nil }
-            return Self.item(self.first, nil)
+            guard self.second == nil, self.first.matchesKeyAttribute(schema.partitionKey) else { return nil }
+            return Self.makeKeyItem(self.first, nil)
         }
         guard let second else { return nil }
-        let isInOrder = self.first.fits(schema.partitionKey) && second.fits(sortKey)
-        guard isInOrder || second.fits(schema.partitionKey) && self.first.fits(sortKey) else {
+        let isInOrder = self.first.matchesKeyAttribute(schema.partitionKey) && second.matchesKeyAttribute(sortKey)
+        guard isInOrder || second.matchesKeyAttribute(schema.partitionKey) && self.first.matchesKeyAttribute(sortKey) else {
             return nil
         }
-        return Self.item(self.first, second)
+        return Self.makeKeyItem(self.first, second)
     }
 
-    private static func item(_ first: Equality, _ second: Equality?) -> Item? {
-        var writer = ValueWriter(reserving: 64)
+    private static func makeKeyItem(_ first: EqualityPredicate, _ second: EqualityPredicate?) -> Item? {
+        var writer = PackedValueWriter(reserving: 64)
         writer.beginItem()
-        writer.name(first.name)
+        writer.writeName(first.name)
         writer.append(first.value)
         if let second {
-            writer.name(second.name)
+            writer.writeName(second.name)
             writer.append(second.value)
         }
         return try? writer.endItem()
@@ -84,32 +84,32 @@ public struct PointRead: Equatable, Sendable {
             return true
         }
 
-        mutating func name() -> [UInt8]? {
+        mutating func parseName() -> [UInt8]? {
             if self.accept(.name) { return Array(self.text[self.tokens[self.next - 1].span]) }
-            return self.accept(.quotedName) ? self.quoted() : nil
+            return self.accept(.quotedName) ? self.unquotePreviousToken() : nil
         }
 
         /// Returns the quoted text, or nil if it contains an escaped quote.
-        private func quoted() -> [UInt8]? {
+        private func unquotePreviousToken() -> [UInt8]? {
             let span = self.tokens[self.next - 1].span
             let content = self.text[(span.lowerBound + 1)..<(span.upperBound - 1)]
             return content.contains(self.text[span.lowerBound]) ? nil : Array(content)
         }
 
-        mutating func equality() -> Equality? {
-            guard let name = self.name(), self.accept(.equal), let value = self.value() else {
+        mutating func parseEquality() -> EqualityPredicate? {
+            guard let name = self.parseName(), self.accept(.equal), let value = self.parseValue() else {
                 return nil
             }
-            return Equality(name: name, value: value)
+            return EqualityPredicate(name: name, value: value)
         }
 
-        private mutating func value() -> AttributeValue? {
+        private mutating func parseValue() -> AttributeValue? {
             if self.accept(.parameter) {
                 guard self.usedParameters < self.parameters.count else { return nil }
                 self.usedParameters += 1
                 return self.parameters[self.usedParameters - 1]
             }
-            if self.accept(.text) { return self.quoted().map { .string($0) } }
+            if self.accept(.text) { return self.unquotePreviousToken().map { .string($0) } }
             guard self.accept(.number) else { return nil }
             let digits = Array(self.text[self.tokens[self.next - 1].span])
             return (try? DecimalNumber(text: digits)).map { .number($0) }

@@ -7,7 +7,7 @@ public import DataModel
 /// DynamoDB (ExtendDB/extenddb and nubo-db/dynoxide, October and November 2026).
 public struct ReadPlan: Equatable, Sendable {
     /// The key lookups, or nil for a scan.
-    public var branches: [KeyBranch]?
+    public var branches: [PlannedKeyLookup]?
     /// Whether the condition has predicates beyond the key lookups.
     public var isFiltered: Bool
     /// The items of one partition key come in descending order.
@@ -25,30 +25,30 @@ public struct ReadPlan: Equatable, Sendable {
         if let name = logic?.nested.first(where: keys.isKey) {
             throw StatementError(
                 "Key attributes must be scalars; list random access '[]' and map lookup '.' are "
-                    + "not allowed: Key \(Self.text(name))"
+                    + "not allowed: Key \(Self.decodeUTF8(name))"
             )
         }
         if let term = selection.order.first(where: { !keys.isKey($0.attribute) }) {
             throw StatementError(
-                "Attribute \(Self.text(term.attribute)) in ORDER BY clause must be part of the "
+                "Attribute \(Self.decodeUTF8(term.attribute)) in ORDER BY clause must be part of the "
                     + "primary key"
             )
         }
         self.isFiltered = logic.map { !Self.usesOnlyKeys($0, keys) } ?? false
         guard let logic else { return }
-        let found = try KeyBranches(logic, keys: keys)
-        for branch in found.branches { try Self.checkTypes(branch, keys) }
+        let found = try PlannedKeyLookups(logic, keys: keys)
+        for branch in found.branches { try Self.checkKeyTypes(branch, keys: keys) }
         if !selection.order.isEmpty, !isIndex {
-            try Self.checkOrder(selection.order, found, keys)
+            try Self.checkOrderBy(selection.order, lookups: found, keys: keys)
         }
         guard found.isKeyed else { return }
-        try Self.checkOverlap(found.branches, keys)
+        try Self.rejectOverlappingRanges(found.branches, keys: keys)
         guard found.branches.count <= Self.branchesMax else { throw .tooManyReads }
-        self.branches = Self.sorted(found.branches, selection.order, keys)
+        self.branches = Self.sortLookups(found.branches, by: selection.order, keys: keys)
         self.isDescending = Self.isDescending(selection.order, keys)
     }
 
-    private static func text(_ name: [UInt8]) -> String { String(decoding: name, as: UTF8.self) }
+    private static func decodeUTF8(_ name: [UInt8]) -> String { String(decoding: name, as: UTF8.self) }
 
     /// Whether nothing is left for a filter.
     private static func usesOnlyKeys(_ logic: KeyPredicate, _ keys: KeySchema) -> Bool {
@@ -61,7 +61,7 @@ public struct ReadPlan: Equatable, Sendable {
     }
 
     /// Returns the only branch if it selects one item by its full key without a filter.
-    public func singleItemBranch(keys: KeySchema) -> KeyBranch? {
+    public func singleItemLookup(keys: KeySchema) -> PlannedKeyLookup? {
         guard let branches = self.branches, branches.count == 1, !self.isFiltered else {
             return nil
         }
@@ -72,22 +72,22 @@ public struct ReadPlan: Equatable, Sendable {
 
     // MARK: Validation
 
-    private static func checkTypes(
-        _ branch: KeyBranch,
-        _ keys: KeySchema
+    private static func checkKeyTypes(
+        _ branch: PlannedKeyLookup,
+        keys: KeySchema
     ) throws(StatementError) {
         if let sortKey = keys.sortKey {
             let isPrefix = if case .beginsWith = branch.sort { true } else { false }
-            for value in branch.sort.values { try StatementError.check(value.type, sortKey) }
-            guard !isPrefix || sortKey.type == .string else { throw .keyType(sortKey) }
+            for value in branch.sort.values { try StatementError.checkKeyType(value.type, against: sortKey) }
+            guard !isPrefix || sortKey.type == .string else { throw .keyTypeMismatch(sortKey) }
         }
-        try StatementError.check(branch.partition.type, keys.partitionKey)
+        try StatementError.checkKeyType(branch.partition.type, against: keys.partitionKey)
     }
 
-    private static func checkOrder(
+    private static func checkOrderBy(
         _ order: [OrderTerm],
-        _ found: KeyBranches,
-        _ keys: KeySchema
+        lookups found: PlannedKeyLookups,
+        keys: KeySchema
     ) throws(StatementError) {
         guard found.isKeyed else {
             throw StatementError(
@@ -105,16 +105,16 @@ public struct ReadPlan: Equatable, Sendable {
     }
 
     /// Rejects branches that could return an item twice.
-    private static func checkOverlap(
-        _ branches: [KeyBranch],
-        _ keys: KeySchema
+    private static func rejectOverlappingRanges(
+        _ branches: [PlannedKeyLookup],
+        keys: KeySchema
     ) throws(StatementError) {
         // An oversized key is rejected when its branch is read.
         let ranges = branches.compactMap { branch in
             try? KeyBounds(keys, partition: branch.partition, sort: branch.sort)
-        }.filter { !$0.isEmpty }.sorted { ByteOrder.isLess($0.from, $1.from) }
+        }.filter { !$0.isEmpty }.sorted { ByteComparison.isLess($0.from, $1.from) }
         for (one, next) in zip(ranges, ranges.dropFirst())
-        where ByteOrder.isLess(next.from, one.to) {
+        where ByteComparison.isLess(next.from, one.to) {
             throw StatementError(
                 "Overlapping conditions with range keys are not supported in where clause"
             )
@@ -124,11 +124,11 @@ public struct ReadPlan: Equatable, Sendable {
     // MARK: Order
 
     /// By the value of the partition key, then by the sort key.
-    private static func sorted(
-        _ branches: [KeyBranch],
-        _ order: [OrderTerm],
-        _ keys: KeySchema
-    ) -> [KeyBranch] {
+    private static func sortLookups(
+        _ branches: [PlannedKeyLookup],
+        by order: [OrderTerm],
+        keys: KeySchema
+    ) -> [PlannedKeyLookup] {
         let term = order.first { $0.attribute == keys.partitionKey.name }
         let arePartitionsDescending = term?.isDescending ?? false
         let areItemsDescending = self.isDescending(order, keys)
@@ -136,13 +136,13 @@ public struct ReadPlan: Equatable, Sendable {
             (try? KeyBounds(keys, partition: branch.partition, sort: branch.sort))?.from ?? []
         }
         let positions = branches.indices.sorted { left, right in
-            switch branches[left].partition.order(against: branches[right].partition) {
+            switch branches[left].partition.compare(to: branches[right].partition) {
             case .less: !arePartitionsDescending
             case .greater: arePartitionsDescending
             case .equal, nil:
                 areItemsDescending
-                    ? ByteOrder.isLess(ranges[right], ranges[left])
-                    : ByteOrder.isLess(ranges[left], ranges[right])
+                    ? ByteComparison.isLess(ranges[right], ranges[left])
+                    : ByteComparison.isLess(ranges[left], ranges[right])
             }
         }
         return positions.map { branches[$0] }
@@ -156,7 +156,7 @@ public struct ReadPlan: Equatable, Sendable {
 }
 
 extension StatementError {
-    static func keyType(_ key: KeyAttribute) -> StatementError {
+    static func keyTypeMismatch(_ key: KeyAttribute) -> StatementError {
         let name = String(decoding: key.name, as: UTF8.self)
         var error = StatementError(
             "Key attribute's data type should match its data type in table's schema: Key \(name)"
@@ -166,9 +166,9 @@ extension StatementError {
     }
 
     /// Rejects a value whose type does not match a key attribute.
-    static func check(_ type: AttributeType, _ key: KeyAttribute) throws(StatementError) {
+    static func checkKeyType(_ type: AttributeType, against key: KeyAttribute) throws(StatementError) {
         guard type != key.type.attributeType else { return }
-        guard ScalarKeyType(type) == nil else { throw self.keyType(key) }
+        guard ScalarKeyType(type) == nil else { throw self.keyTypeMismatch(key) }
         throw StatementError(
             "Key value must be of type S, N, or B. Key name: "
                 + "\(String(decoding: key.name, as: UTF8.self)), Key type: \(type.code)"

@@ -8,10 +8,10 @@ struct Lexer {
     private var tokens: [Token] = []
 
     /// The tokens of a text, with one for its end.
-    static func tokens(of text: [UInt8]) throws(StatementError) -> [Token] {
+    static func tokenize(_ text: [UInt8]) throws(StatementError) -> [Token] {
         var lexer = Lexer(text: text)
         lexer.tokens.reserveCapacity(text.count / 4 + 4)
-        while try lexer.next() {}
+        while try lexer.scanNextToken() {}
         return lexer.tokens
     }
 
@@ -19,30 +19,30 @@ struct Lexer {
         self.offset + distance < self.text.count ? self.text[self.offset + distance] : nil
     }
 
-    private func failure(from start: Int) -> StatementError {
+    private func makeSyntaxError(from start: Int) -> StatementError {
         var end = min(max(self.offset, start + 1), self.text.count)
         // Extend the range to cover an entire multi-byte character.
         while end < self.text.count, self.text[end] & 0xC0 == 0x80 { end += 1 }
         return .malformed("", at: start..<end)
     }
 
-    private mutating func add(_ kind: TokenKind, from start: Int) {
+    private mutating func addToken(_ kind: TokenKind, from start: Int) {
         self.tokens.append(Token(kind: kind, start: start, end: self.offset))
     }
 
-    private mutating func next() throws(StatementError) -> Bool {
+    private mutating func scanNextToken() throws(StatementError) -> Bool {
         while let byte = self.peek(), byte == 0x20 || byte >= 0x09 && byte <= 0x0D {
             self.offset += 1
         }
         let start = self.offset
         guard let first = self.peek() else {
-            self.add(.end, from: start)
+            self.addToken(.end, from: start)
             return false
         }
         switch first {
         case 0x41...0x5A, 0x61...0x7A, UInt8(ascii: "_"), UInt8(ascii: "$"):
-            while let byte = self.peek(), Self.isWord(byte) { self.offset += 1 }
-            self.add(PartiQLKeywords.kind(of: self.text[start..<self.offset]) ?? .name, from: start)
+            while let byte = self.peek(), Self.isIdentifierByte(byte) { self.offset += 1 }
+            self.addToken(PartiQLKeywords.tokenKind(of: self.text[start..<self.offset]) ?? .name, from: start)
         case 0x30...0x39:
             try self.scanNumber(from: start)
         case UInt8(ascii: ".") where self.peek(1).map(Self.isDigit) == true:
@@ -59,7 +59,7 @@ struct Lexer {
         return true
     }
 
-    static func isWord(_ byte: UInt8) -> Bool {
+    static func isIdentifierByte(_ byte: UInt8) -> Bool {
         switch byte {
         case 0x41...0x5A, 0x61...0x7A, 0x30...0x39, UInt8(ascii: "_"), UInt8(ascii: "$"): true
         default: false
@@ -80,7 +80,7 @@ struct Lexer {
             let fraction = self.offset
             self.skipDigits()
             if self.offset == fraction, self.peek() == UInt8(ascii: ".") {
-                throw self.failure(from: start)
+                throw self.makeSyntaxError(from: start)
             }
         }
         if let letter = self.peek(), letter | 0x20 == UInt8(ascii: "e") {
@@ -91,15 +91,15 @@ struct Lexer {
             }
             let exponent = self.offset
             self.skipDigits()
-            guard self.offset > exponent, self.fitsExponent(exponent) else {
-                throw self.failure(from: start)
+            guard self.offset > exponent, self.isExponentInRange(from: exponent) else {
+                throw self.makeSyntaxError(from: start)
             }
         }
-        self.add(.number, from: start)
+        self.addToken(.number, from: start)
     }
 
     /// Whether the exponent fits into 32 bits, as DynamoDB requires.
-    private func fitsExponent(_ start: Int) -> Bool {
+    private func isExponentInRange(from start: Int) -> Bool {
         var value: Int64 = 0
         for digit in self.text[start..<self.offset] {
             value = min(value * 10 + Int64(digit - 0x30), 1 << 40)
@@ -118,10 +118,10 @@ struct Lexer {
         while let byte = self.peek() {
             self.offset += 1
             guard byte == quote else { continue }
-            guard kind != .ion, self.peek() == quote else { return self.add(kind, from: start) }
+            guard kind != .ion, self.peek() == quote else { return self.addToken(kind, from: start) }
             self.offset += 1
         }
-        throw self.failure(from: start)
+        throw self.makeSyntaxError(from: start)
     }
 
     private mutating func skipComment(from start: Int) throws(StatementError) {
@@ -133,17 +133,17 @@ struct Lexer {
                 return
             }
         }
-        throw self.failure(from: start)
+        throw self.makeSyntaxError(from: start)
     }
 
     private mutating func scanSymbol(_ first: UInt8, from start: Int) throws(StatementError) {
         if let second = self.peek(1), let kind = Self.twoByteToken(first, second) {
             self.offset += 2
-            return self.add(kind, from: start)
+            return self.addToken(kind, from: start)
         }
-        guard let kind = Self.oneByteToken(first) else { throw self.failure(from: start) }
+        guard let kind = Self.oneByteToken(first) else { throw self.makeSyntaxError(from: start) }
         self.offset += 1
-        self.add(kind, from: start)
+        self.addToken(kind, from: start)
     }
 
     private static func twoByteToken(_ first: UInt8, _ second: UInt8) -> TokenKind? {

@@ -8,17 +8,17 @@ extension SyntaxParser {
             return Term(shape: .statement(.select(try self.parseSelect())), span: span)
         case .from:
             self.advance()
-            return Term(shape: .statement(try self.parseFromUpdate()), span: span)
+            return Term(shape: .statement(try self.parseFromFirstUpdate()), span: span)
         case .update:
             self.advance()
             let target = try self.parseSimplePath()
             return Term(shape: .statement(try self.parseUpdateOrDelete(.update, target)), span: span)
         case .delete:
             self.advance()
-            guard self.accept(.from) else { throw self.failure("Expected FROM after DELETE") }
+            guard self.accept(.from) else { throw self.syntaxError("Expected FROM after DELETE") }
             let target = try self.parseSimplePath()
             return Term(shape: .statement(try self.parseUpdateOrDelete(.delete, target)), span: span)
-        case .insert where self.token(1).kind == .into:
+        case .insert where self.peekToken(1).kind == .into:
             self.advance()
             self.advance()
             return Term(shape: .statement(try self.parseInsert()), span: span)
@@ -30,11 +30,11 @@ extension SyntaxParser {
             return try self.parseUnsupportedTerm()
         case .and, .or, .like, .is, .in, .between, .setOperator, .equal, .notEqual, .less,
             .lessOrEqual, .greater, .greaterOrEqual, .slash, .percent, .bars, .at:
-            throw self.failure("Unexpected operator")
+            throw self.syntaxError("Unexpected operator")
         case .function, .reserved, .where, .order, .group, .having, .limit, .offset, .distinct,
             .value, .insert, .into, .returning, .all, .modified, .new, .old, .table, .index, .on:
-            throw self.failure("Unexpected keyword")
-        default: throw self.failure("Unexpected term")
+            throw self.syntaxError("Unexpected keyword")
+        default: throw self.syntaxError("Unexpected term")
         }
     }
 
@@ -53,7 +53,7 @@ extension SyntaxParser {
         } else {
             list = try self.parseSelectList(&isAliased)
         }
-        guard self.accept(.from) else { throw self.failure("Expected FROM after SELECT list") }
+        guard self.accept(.from) else { throw self.syntaxError("Expected FROM after SELECT list") }
         var clauses = SelectClauses(list: list, source: try self.parseExpression(above: 6))
         clauses.unsupported = unsupported
         clauses.isAliased = isAliased
@@ -83,8 +83,8 @@ extension SyntaxParser {
                 continue
             }
             guard !Self.statementKeywords.contains(self.token.kind) else {
-                let word = String(decoding: self.lowercased(self.token), as: UTF8.self)
-                throw self.failure(
+                let word = String(decoding: self.lowercasedText(of: self.token), as: UTF8.self)
+                throw self.syntaxError(
                     "Expected identifier or an expression but found unexpected keyword '\(word)' "
                         + "in a select list."
                 )
@@ -107,7 +107,7 @@ extension SyntaxParser {
     private mutating func parseAlias(_ isAliased: inout Bool) throws(StatementError) {
         let isNamed = self.accept(.as)
         guard isNamed || self.isName else { return }
-        guard self.isName else { throw self.failure("Expected identifier for AS-alias") }
+        guard self.isName else { throw self.syntaxError("Expected identifier for AS-alias") }
         self.lastAlias = self.token.span
         _ = self.consumeName()
         isAliased = true
@@ -117,7 +117,7 @@ extension SyntaxParser {
     private mutating func parseSourceAliases(_ isAliased: inout Bool) throws(StatementError) {
         try self.parseAlias(&isAliased)
         for (kind, word) in [(TokenKind.atWord, "AT"), (.by, "BY")] where self.accept(kind) {
-            guard self.isName else { throw self.failure("Expected identifier for \(word)-alias") }
+            guard self.isName else { throw self.syntaxError("Expected identifier for \(word)-alias") }
             _ = self.consumeName()
             isAliased = true
         }
@@ -153,8 +153,8 @@ extension SyntaxParser {
     // MARK: Changes
 
     /// Parses the rest of a statement after `INSERT INTO`.
-    private mutating func parseInsert() throws(StatementError) -> Clauses {
-        var clauses = ChangeClauses(kind: .insert, target: try self.parseSimplePath())
+    private mutating func parseInsert() throws(StatementError) -> StatementClauses {
+        var clauses = DMLClauses(kind: .insert, target: try self.parseSimplePath())
         guard self.accept(.value) else {
             _ = try self.parseExpression()
             return .change(clauses)
@@ -166,10 +166,10 @@ extension SyntaxParser {
 
     /// Parses the rest of an UPDATE or DELETE after the table name.
     private mutating func parseUpdateOrDelete(
-        _ kind: ChangeClauses.Kind,
+        _ kind: DMLClauses.Kind,
         _ target: Term
-    ) throws(StatementError) -> Clauses {
-        var clauses = ChangeClauses(kind: kind, target: target)
+    ) throws(StatementError) -> StatementClauses {
+        var clauses = DMLClauses(kind: kind, target: target)
         try self.parseSourceAliases(&clauses.isAliased)
         if kind == .update { clauses.changes = try self.parseUpdateActions() }
         if self.accept(.where) { clauses.condition = try self.parseExpression() }
@@ -178,8 +178,8 @@ extension SyntaxParser {
     }
 
     /// `FROM table WHERE condition SET …`: an UPDATE the other way round.
-    private mutating func parseFromUpdate() throws(StatementError) -> Clauses {
-        var clauses = ChangeClauses(kind: .update, target: try self.parseExpression())
+    private mutating func parseFromFirstUpdate() throws(StatementError) -> StatementClauses {
+        var clauses = DMLClauses(kind: .update, target: try self.parseExpression())
         try self.parseSourceAliases(&clauses.isAliased)
         if self.accept(.where) { clauses.condition = try self.parseExpression() }
         clauses.changes = try self.parseUpdateActions()
@@ -187,8 +187,8 @@ extension SyntaxParser {
         return .change(clauses)
     }
 
-    private mutating func parseUpdateActions() throws(StatementError) -> [ChangeClauses.Change] {
-        var changes: [ChangeClauses.Change] = []
+    private mutating func parseUpdateActions() throws(StatementError) -> [DMLClauses.SetOrRemove] {
+        var changes: [DMLClauses.SetOrRemove] = []
         while true {
             if self.accept(.set) {
                 repeat {
@@ -199,26 +199,26 @@ extension SyntaxParser {
             } else if self.accept(.remove) {
                 changes.append(.remove(path: try self.parseSimplePath()))
             } else if changes.isEmpty {
-                throw self.failure("Expected data manipulation")
+                throw self.syntaxError("Expected data manipulation")
             } else {
                 return changes
             }
         }
     }
 
-    private mutating func parseReturning() throws(StatementError) -> Returning? {
+    private mutating func parseReturning() throws(StatementError) -> ReturningClause? {
         guard self.accept(.returning) else { return nil }
         let first = self.token.kind
-        let second = self.token(1).kind
+        let second = self.peekToken(1).kind
         guard first == .all || first == .modified, second == .old || second == .new else {
-            throw self.failure(
+            throw self.syntaxError(
                 "Expected ( MODIFIED | ALL ) ( NEW | OLD ) in each returning element."
             )
         }
         self.advance()
         self.advance()
         guard self.accept(.star) else {
-            throw self.failure("Only * may follow ALL or MODIFIED, OLD or NEW")
+            throw self.syntaxError("Only * may follow ALL or MODIFIED, OLD or NEW")
         }
         switch (first, second) {
         case (.all, .old): return .allOld
@@ -237,16 +237,16 @@ extension SyntaxParser {
         let verb = isCreating ? "Create" : "Drop"
         let isTable = self.token.kind == .table
         guard isTable || self.token.kind == .index else {
-            throw self.failure("Unexpected token following \(verb.uppercased())")
+            throw self.syntaxError("Unexpected token following \(verb.uppercased())")
         }
         self.advance()
         if isTable || !isCreating {
-            guard self.isName else { throw self.failure("Expected identifier!") }
+            guard self.isName else { throw self.syntaxError("Expected identifier!") }
             _ = self.consumeName()
         }
         if !isTable {
             try self.expect(.on, "ON")
-            guard self.isName else { throw self.failure("Expected identifier!") }
+            guard self.isName else { throw self.syntaxError("Expected identifier!") }
             _ = self.consumeName()
             if isCreating {
                 try self.expect(.leftParenthesis, "parenthesis for keys")
@@ -267,14 +267,14 @@ extension SyntaxParser {
         case .date, .time:
             let kind = token.kind == .date ? "date" : "time"
             guard self.accept(.text) else {
-                throw self.failure(
+                throw self.syntaxError(
                     "Expected \(kind) string followed by the keyword \(kind.uppercased()), "
                         + "found SYMBOL"
                 )
             }
         default:
             guard self.accept(.leftParenthesis) else {
-                throw self.failure(
+                throw self.syntaxError(
                     token.kind == .cast
                         ? "Missing left parenthesis after cast"
                         : token.kind == .values
@@ -284,32 +284,32 @@ extension SyntaxParser {
             }
             var depth = 1
             while depth > 0 {
-                if self.token.kind == .end { throw self.failure("Expected RIGHT_PAREN") }
+                if self.token.kind == .end { throw self.syntaxError("Expected RIGHT_PAREN") }
                 if self.token.kind == .leftParenthesis { depth += 1 }
                 if self.token.kind == .rightParenthesis { depth -= 1 }
                 self.advance()
             }
         }
-        return Term(shape: .unsupported(self.lowercased(token)), span: token.span)
+        return Term(shape: .unsupported(self.lowercasedText(of: token)), span: token.span)
     }
 
     /// Parses the rest of `CASE [value] WHEN … THEN … [ELSE …] END` after `CASE`.
     private mutating func parseCase() throws(StatementError) {
-        func isNext(_ word: String) -> Bool { self.lowercased(self.token).elementsEqual(word.utf8) }
-        if !isNext("when") { _ = try self.parseExpression() }
-        guard isNext("when") else { throw self.failure("Expected a WHEN clause in CASE") }
-        while isNext("when") {
+        func isNextKeyword(_ word: String) -> Bool { self.lowercasedText(of: self.token).elementsEqual(word.utf8) }
+        if !isNextKeyword("when") { _ = try self.parseExpression() }
+        guard isNextKeyword("when") else { throw self.syntaxError("Expected a WHEN clause in CASE") }
+        while isNextKeyword("when") {
             self.advance()
             _ = try self.parseExpression()
-            guard isNext("then") else { throw self.failure("Expected THEN keyword") }
-            self.advance()
-            _ = try self.parseExpression()
-        }
-        if isNext("else") {
+            guard isNextKeyword("then") else { throw self.syntaxError("Expected THEN keyword") }
             self.advance()
             _ = try self.parseExpression()
         }
-        guard isNext("end") else { throw self.failure("Expected END keyword") }
+        if isNextKeyword("else") {
+            self.advance()
+            _ = try self.parseExpression()
+        }
+        guard isNextKeyword("end") else { throw self.syntaxError("Expected END keyword") }
         self.advance()
     }
 }

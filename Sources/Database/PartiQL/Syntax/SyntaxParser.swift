@@ -19,13 +19,13 @@ struct SyntaxParser {
 
     /// Parses a statement, or a bare expression that is rejected later.
     static func parse(_ text: [UInt8]) throws(StatementError) -> Term {
-        var parser = SyntaxParser(text: text, tokens: try Lexer.tokens(of: text))
+        var parser = SyntaxParser(text: text, tokens: try Lexer.tokenize(text))
         let term = try parser.parseExpression()
         let isOver =
             parser.token.kind == .end
-            || parser.token.kind == .semicolon && parser.token(1).kind == .end
+            || parser.token.kind == .semicolon && parser.peekToken(1).kind == .end
         guard isOver else {
-            var error = parser.failure(
+            var error = parser.syntaxError(
                 parser.token.kind == .semicolon
                     ? "Unexpected token after semicolon. (Only one query is allowed.)"
                     : "Unexpected token after expression"
@@ -46,11 +46,11 @@ struct SyntaxParser {
         return self.lastAlias
     }
 
-    func token(_ distance: Int) -> Token {
+    func peekToken(_ distance: Int) -> Token {
         self.tokens[min(self.next + distance, self.tokens.count - 1)]
     }
 
-    func failure(_ detail: String) -> StatementError { .malformed(detail, at: self.token.span) }
+    func syntaxError(_ detail: String) -> StatementError { .malformed(detail, at: self.token.span) }
 
     mutating func advance() { if self.next < self.tokens.count - 1 { self.next += 1 } }
 
@@ -61,15 +61,15 @@ struct SyntaxParser {
     }
 
     mutating func expect(_ kind: TokenKind, _ name: String) throws(StatementError) {
-        guard self.accept(kind) else { throw self.failure("Expected " + name) }
+        guard self.accept(kind) else { throw self.syntaxError("Expected " + name) }
     }
 
-    func lowercased(_ token: Token) -> [UInt8] {
+    func lowercasedText(of token: Token) -> [UInt8] {
         self.text[token.span].map { $0 >= 0x41 && $0 <= 0x5A ? $0 | 0x20 : $0 }
     }
 
     /// Returns a token's text without its quotes, with doubled quotes unescaped.
-    private func unquoted(_ token: Token) -> [UInt8] {
+    private func unquotedText(of token: Token) -> [UInt8] {
         let inner = self.text[token.start + 1..<token.end - 1]
         let quote = self.text[token.start]
         guard inner.contains(quote) else { return Array(inner) }
@@ -86,23 +86,23 @@ struct SyntaxParser {
     mutating func consumeName() -> [UInt8] {
         let token = self.token
         self.advance()
-        return token.kind == .quotedName ? self.unquoted(token) : Array(self.text[token.span])
+        return token.kind == .quotedName ? self.unquotedText(of: token) : Array(self.text[token.span])
     }
 
     var isName: Bool { self.token.kind == .name || self.token.kind == .quotedName }
 
     // MARK: Operators
 
-    private struct Infix {
+    private struct InfixOperator {
         var kind: TokenKind
         var precedence: Int
         var isNegated = false
     }
 
-    private var infix: Infix? {
+    private var infix: InfixOperator? {
         var token = self.token
         let isNegated = token.kind == .not
-        if isNegated { token = self.token(1) }
+        if isNegated { token = self.peekToken(1) }
         let precedence: Int
         switch token.kind {
         case .between, .like: precedence = 50
@@ -117,14 +117,14 @@ struct SyntaxParser {
         case .star, .slash, .percent: precedence = 70
         default: return nil
         }
-        return Infix(kind: token.kind, precedence: precedence, isNegated: isNegated)
+        return InfixOperator(kind: token.kind, precedence: precedence, isNegated: isNegated)
     }
 
     /// Goes one level deeper; the stack is bounded whatever the text.
     private mutating func increaseDepth() throws(StatementError) {
         self.depth += 1
         guard self.depth <= Self.depthMax else {
-            throw self.failure("The statement's terms are nested too deeply")
+            throw self.syntaxError("The statement's terms are nested too deeply")
         }
     }
 
@@ -140,14 +140,14 @@ struct SyntaxParser {
     }
 
     private mutating func parseInfix(
-        _ infix: Infix,
+        _ infix: InfixOperator,
         left: Term
     ) throws(StatementError) -> Term {
         if infix.isNegated { self.advance() }
-        let shape: Term.Shape
+        let shape: Term.Kind
         switch infix.kind {
         case .is: return try self.parseTypeTest(of: left)
-        case .in where self.token(1).kind == .leftParenthesis && self.token(2).kind != .select:
+        case .in where self.peekToken(1).kind == .leftParenthesis && self.peekToken(2).kind != .select:
             self.advance()
             let span = self.token.span
             self.advance()
@@ -157,26 +157,26 @@ struct SyntaxParser {
             let low = try self.parseRightOperand(infix)
             try self.expect(.and, "AND keyword")
             guard self.token.kind != .end else {
-                throw self.failure("Expected expression after AND")
+                throw self.syntaxError("Expected expression after AND")
             }
             shape = .between(left, low, try self.parseExpression(above: infix.precedence))
         default:
-            let symbol = Self.symbol(infix.kind)
+            let symbol = Self.binaryOperator(for: infix.kind)
             shape = .infix(symbol, left, try self.parseRightOperand(infix))
         }
         let term = Term(shape: shape, span: left.span)
         return infix.isNegated ? Term(shape: .prefix(.not, term), span: left.span) : term
     }
 
-    private mutating func parseRightOperand(_ infix: Infix) throws(StatementError) -> Term {
+    private mutating func parseRightOperand(_ infix: InfixOperator) throws(StatementError) -> Term {
         guard self.tokens.count - self.next > 2 else {
-            throw self.failure("Missing right-hand side expression of infix operator")
+            throw self.syntaxError("Missing right-hand side expression of infix operator")
         }
         self.advance()
         return try self.parseExpression(above: infix.precedence)
     }
 
-    private static func symbol(_ kind: TokenKind) -> Operator {
+    private static func binaryOperator(for kind: TokenKind) -> Operator {
         switch kind {
         case .and: .and
         case .or: .or
@@ -202,10 +202,10 @@ struct SyntaxParser {
     private mutating func parseTypeTest(of term: Term) throws(StatementError) -> Term {
         self.advance()
         let isNegated = self.accept(.not)
-        guard TypeName.isKnown(self.lowercased(self.token)) else {
-            throw self.failure("Expected type name")
+        guard TypeName.isKnown(self.lowercasedText(of: self.token)) else {
+            throw self.syntaxError("Expected type name")
         }
-        let type = TypeName(word: self.lowercased(self.token))
+        let type = TypeName(word: self.lowercasedText(of: self.token))
         self.advance()
         if self.accept(.leftParenthesis) {
             _ = try self.parseTerms(until: .rightParenthesis, "RIGHT_PAREN")
@@ -243,7 +243,7 @@ struct SyntaxParser {
 
     /// Parses the path steps that follow a term.
     private mutating func parsePathSteps(after root: Term) throws(StatementError) -> Term {
-        var steps: [Term.Step] = []
+        var steps: [Term.PathAccessor] = []
         while true {
             if self.accept(.dot) {
                 if self.isName {
@@ -252,7 +252,7 @@ struct SyntaxParser {
                     steps.append(.all(self.token.span))
                     self.advance()
                 } else {
-                    throw self.failure("Invalid path dot component")
+                    throw self.syntaxError("Invalid path dot component")
                 }
             } else if self.accept(.leftBracket) {
                 if self.token.kind == .star {
@@ -272,7 +272,7 @@ struct SyntaxParser {
     /// A name with its path where nothing else may stand.
     mutating func parseSimplePath() throws(StatementError) -> Term {
         let span = self.token.span
-        guard self.isName else { throw self.failure("Expected identifier for simple path") }
+        guard self.isName else { throw self.syntaxError("Expected identifier for simple path") }
         return try self.parsePathSteps(after: Term(shape: .name(self.consumeName()), span: span))
     }
 
@@ -285,21 +285,21 @@ struct SyntaxParser {
                 return Term(shape: .name(name), span: token.span)
             }
             return try self.parseCall(token)
-        case .function where self.token(1).kind == .leftParenthesis:
+        case .function where self.peekToken(1).kind == .leftParenthesis:
             self.advance()
             self.advance()
             return try self.parseCall(token)
-        case .text: return self.atom(.text(self.unquoted(token)))
-        case .number: return self.atom(.number(Array(self.text[token.span])))
-        case .null: return self.atom(.null)
-        case .missing: return self.atom(.missing)
-        case .true: return self.atom(.bool(true))
-        case .false: return self.atom(.bool(false))
-        case .ion: return self.atom(.ion)
+        case .text: return self.consumeLiteral(.text(self.unquotedText(of: token)))
+        case .number: return self.consumeLiteral(.number(Array(self.text[token.span])))
+        case .null: return self.consumeLiteral(.null)
+        case .missing: return self.consumeLiteral(.missing)
+        case .true: return self.consumeLiteral(.bool(true))
+        case .false: return self.consumeLiteral(.bool(false))
+        case .ion: return self.consumeLiteral(.ion)
         case .parameter:
             self.parameterCount += 1
-            return self.atom(.parameter(self.parameterCount - 1))
-        case .at where self.token(1).kind == .name || self.token(1).kind == .quotedName:
+            return self.consumeLiteral(.parameter(self.parameterCount - 1))
+        case .at where self.peekToken(1).kind == .name || self.peekToken(1).kind == .quotedName:
             self.advance()
             return Term(shape: .name(self.consumeName()), span: token.span)
         case .leftParenthesis, .leftBracket, .leftAngles, .leftCurly: return try self.parseContainer()
@@ -310,7 +310,7 @@ struct SyntaxParser {
         }
     }
 
-    private mutating func atom(_ shape: Term.Shape) -> Term {
+    private mutating func consumeLiteral(_ shape: Term.Kind) -> Term {
         defer { self.advance() }
         return Term(shape: shape, span: self.token.span)
     }
@@ -329,7 +329,7 @@ struct SyntaxParser {
     private mutating func parseContainer() throws(StatementError) -> Term {
         let token = self.token
         self.advance()
-        let shape: Term.Shape
+        let shape: Term.Kind
         switch token.kind {
         case .leftParenthesis:
             let terms = try self.parseTerms(until: .rightParenthesis, "RIGHT_PAREN")
@@ -367,10 +367,10 @@ struct SyntaxParser {
         try self.increaseDepth()
         defer { self.depth -= 1 }
         let name =
-            token.kind == .quotedName ? self.unquoted(token) : self.lowercased(token)
+            token.kind == .quotedName ? self.unquotedText(of: token) : self.lowercasedText(of: token)
         if Self.aggregates.contains(name) {
             guard self.token.kind != .rightParenthesis else {
-                throw self.failure("Aggregate functions are always unary")
+                throw self.syntaxError("Aggregate functions are always unary")
             }
             if self.token.kind == .distinct || self.token.kind == .all { self.advance() }
             if self.accept(.star) {
@@ -381,7 +381,7 @@ struct SyntaxParser {
             return Term(shape: .unsupported(name), span: token.span)
         }
         guard self.token.kind != .star else {
-            throw self.failure("\(String(decoding: name, as: UTF8.self))(*) is not allowed")
+            throw self.syntaxError("\(String(decoding: name, as: UTF8.self))(*) is not allowed")
         }
         let arguments =
             self.accept(.rightParenthesis)

@@ -1,6 +1,6 @@
 /// A node of the syntax tree, before semantic analysis.
 struct Term: Sendable {
-    indirect enum Shape: Sendable {
+    indirect enum Kind: Sendable {
         /// A text without its quotes.
         case text([UInt8])
         /// With its sign.
@@ -12,7 +12,7 @@ struct Term: Sendable {
         case ion
         /// An identifier, such as an attribute or table name.
         case name([UInt8])
-        case path(Term, [Step])
+        case path(Term, [PathAccessor])
         /// The n-th `?`, from 0 on.
         case parameter(Int)
         case list([Term])
@@ -27,18 +27,18 @@ struct Term: Sendable {
         case call([UInt8], [Term])
         /// Valid PartiQL that DynamoDB does not support, such as `count(*)` or `cast(…)`.
         case unsupported([UInt8])
-        case statement(Clauses)
+        case statement(StatementClauses)
     }
 
     /// A path component after the root name.
-    enum Step: Sendable {
+    enum PathAccessor: Sendable {
         case name([UInt8])
         case element(Term)
         /// `.*` or `[*]`.
         case all(Range<Int>)
     }
 
-    var shape: Shape
+    var shape: Kind
     /// The source range of the term's first token, for error messages.
     var span: Range<Int>
 
@@ -95,9 +95,9 @@ struct TypeName: Sendable {
 }
 
 /// A statement's clauses as they were written.
-enum Clauses: Sendable {
+enum StatementClauses: Sendable {
     case select(SelectClauses)
-    case change(ChangeClauses)
+    case change(DMLClauses)
     /// A statement that DynamoDB does not support, with its name in DynamoDB's message.
     case unsupported(String)
 }
@@ -116,10 +116,10 @@ struct SelectClauses: Sendable {
     var unsupported: (name: String, place: Range<Int>)?
 }
 
-struct ChangeClauses: Sendable {
+struct DMLClauses: Sendable {
     enum Kind: Sendable { case insert, update, delete }
 
-    enum Change: Sendable {
+    enum SetOrRemove: Sendable {
         case set(path: Term, value: Term)
         case remove(path: Term)
     }
@@ -129,14 +129,14 @@ struct ChangeClauses: Sendable {
     var isAliased = false
     /// `VALUE` of an INSERT; nil where several items were to be put.
     var item: Term?
-    var changes: [Change] = []
+    var changes: [SetOrRemove] = []
     var condition: Term?
     /// As it was written: `ALL OLD *`.
-    var returning: Returning?
+    var returning: ReturningClause?
 }
 
 /// The item image that a write's `RETURNING` clause requests.
-public enum Returning: String, Equatable, Sendable {
+public enum ReturningClause: String, Equatable, Sendable {
     case allOld = "ALL OLD *"
     case allNew = "ALL NEW *"
     case modifiedOld = "MODIFIED OLD *"

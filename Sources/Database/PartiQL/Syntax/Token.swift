@@ -37,12 +37,12 @@ struct Token: Sendable {
 /// 2026). They agree with the parser of partiql/partiql-lang-kotlin.
 enum PartiQLKeywords {
     /// Returns a keyword's token kind, or nil for an ordinary name.
-    static func kind(of word: ArraySlice<UInt8>) -> TokenKind? {
+    static func tokenKind(of word: ArraySlice<UInt8>) -> TokenKind? {
         guard word.count <= 16 else {
             return Self.longest.contains { $0.elementsEqual(word.lazy.map(Self.lowercased)) }
                 ? .reserved : nil
         }
-        return Self.kinds[Self.key(word)]
+        return Self.kinds[Self.lookupKey(word)]
     }
 
     private static func lowercased(_ byte: UInt8) -> UInt8 {
@@ -50,7 +50,7 @@ enum PartiQLKeywords {
     }
 
     /// The word as one number; up to 16 letters fit.
-    private static func key(_ word: some Sequence<UInt8>) -> UInt128 {
+    private static func lookupKey(_ word: some Sequence<UInt8>) -> UInt128 {
         var key: UInt128 = 0
         for byte in word { key = key << 8 | UInt128(Self.lowercased(byte)) }
         return key
@@ -58,9 +58,9 @@ enum PartiQLKeywords {
 
     private static let kinds: [UInt128: TokenKind] = {
         var kinds: [UInt128: TokenKind] = [:]
-        for word in Self.reserved.split(separator: " ") { kinds[Self.key(word.utf8)] = .reserved }
+        for word in Self.reserved.split(separator: " ") { kinds[Self.lookupKey(word.utf8)] = .reserved }
         for (kind, words) in Self.known {
-            for word in words.split(separator: " ") { kinds[Self.key(word.utf8)] = kind }
+            for word in words.split(separator: " ") { kinds[Self.lookupKey(word.utf8)] = kind }
         }
         return kinds
     }()

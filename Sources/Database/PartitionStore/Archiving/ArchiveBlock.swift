@@ -55,15 +55,15 @@ public struct ArchiveBlock: Sendable {
         precondition(index == self.header.last + 1, "entries are read in order")
         self.header.last = index
         guard let payload else { return }
-        switch payload.first.flatMap(Command.Kind.init(rawValue:)) {
+        switch payload.first.flatMap(PartitionCommand.Kind.init(rawValue:)) {
         case .dated:
-            self.body.varint(index - self.header.after)
-            self.body.block(payload)
+            self.body.writeVarint(index - self.header.after)
+            self.body.writeSizedBytes(payload)
         case .archive:
-            guard case .archive(.reached(let watermark, _)) = try Command(payload) else { return }
+            guard case .archive(.reached(let watermark, _)) = try PartitionCommand(payload) else { return }
             self.header.watermark = max(self.header.watermark, watermark)
         case .transfer:
-            if case .transfer(.closed) = try Command(payload) { self.header.isClosing = true }
+            if case .transfer(.closed) = try PartitionCommand(payload) { self.header.isClosing = true }
         default: break
         }
     }
@@ -72,30 +72,30 @@ public struct ArchiveBlock: Sendable {
 
     public var encoded: [UInt8] {
         var header = ByteWriter(reserving: 96)
-        header.u16(Formats.backups)
+        header.writeU16(FormatVersions.backups)
         self.header.range.encode(into: &header)
-        header.list(self.header.parents) { $0.partition($1) }
-        header.varint(self.header.start)
-        header.varint(self.header.after)
-        header.varint(self.header.last)
-        header.u64(self.header.watermark.nanoseconds)
-        header.bool(self.header.isClosing)
+        header.writeList(self.header.parents) { $0.writePartitionID($1) }
+        header.writeVarint(self.header.start)
+        header.writeVarint(self.header.after)
+        header.writeVarint(self.header.last)
+        header.writeU64(self.header.watermark.nanoseconds)
+        header.writeBool(self.header.isClosing)
         var writer = ByteWriter(reserving: header.bytes.count + self.bodyBytes + 32)
-        writer.u32(UInt32(header.bytes.count))
-        writer.u32(UInt32(self.bodyBytes))
-        writer.raw(header.bytes)
-        writer.u32(CRC32.checksum(writer.bytes))
-        writer.raw(self.body.bytes)
-        writer.u32(CRC32.checksum(self.body.bytes))
-        writer.u32(UInt32(writer.bytes.count + Self.tailBytes))
+        writer.writeU32(UInt32(header.bytes.count))
+        writer.writeU32(UInt32(self.bodyBytes))
+        writer.writeRawBytes(header.bytes)
+        writer.writeU32(CRC32.checksum(writer.bytes))
+        writer.writeRawBytes(self.body.bytes)
+        writer.writeU32(CRC32.checksum(self.body.bytes))
+        writer.writeU32(UInt32(writer.bytes.count + Self.tailBytes))
         return writer.bytes
     }
 
     /// Decodes the head and total lengths from a block's first ``leadBytes``; nil if they are
     /// invalid.
-    public static func lengths(_ lead: [UInt8]) -> (head: Int, whole: Int)? {
+    public static func decodeLengths(_ lead: [UInt8]) -> (head: Int, whole: Int)? {
         var reader = ByteReader(lead)
-        guard let header = try? Int(reader.u32()), let body = try? Int(reader.u32()),
+        guard let header = try? Int(reader.readU32()), let body = try? Int(reader.readU32()),
             header + body <= Self.bytesMax
         else { return nil }
         let head = Self.leadBytes + header + Self.checkBytes
@@ -103,19 +103,19 @@ public struct ArchiveBlock: Sendable {
     }
 
     /// Decodes a block's header, or returns nil if it is truncated or corrupt.
-    public static func header(_ bytes: [UInt8]) -> Header? {
-        guard let (head, _) = self.lengths(bytes), self.hasValidChecksum(bytes, in: 0..<head) else { return nil }
+    public static func decodeHeader(_ bytes: [UInt8]) -> Header? {
+        guard let (head, _) = self.decodeLengths(bytes), self.hasValidChecksum(bytes, in: 0..<head) else { return nil }
         var reader = ByteReader(bytes, in: Self.leadBytes..<head)
         do throws(DecodingError) {
-            guard Formats.own.reads(Int(try reader.u16())) else { return nil }
+            guard FormatVersions.own.canRead(Int(try reader.readU16())) else { return nil }
             return Header(
                 range: try KeyRange(from: &reader),
-                parents: try reader.list { reader throws(DecodingError) in try reader.partition() },
-                start: try reader.varint(),
-                after: try reader.varint(),
-                last: try reader.varint(),
-                watermark: try reader.time(),
-                isClosing: try reader.bool()
+                parents: try reader.readList { reader throws(DecodingError) in try reader.readPartitionID() },
+                start: try reader.readVarint(),
+                after: try reader.readVarint(),
+                last: try reader.readVarint(),
+                watermark: try reader.readWallTime(),
+                isClosing: try reader.readBool()
             )
         } catch {
             return nil
@@ -124,7 +124,7 @@ public struct ArchiveBlock: Sendable {
 
     /// Decodes a block, or returns nil if it is truncated or corrupt.
     public init?(_ bytes: [UInt8]) {
-        guard let header = Self.header(bytes), let (head, whole) = Self.lengths(bytes),
+        guard let header = Self.decodeHeader(bytes), let (head, whole) = Self.decodeLengths(bytes),
             Self.hasValidChecksum(bytes, in: head..<whole - Self.tailBytes)
         else { return nil }
         self.header = header
@@ -138,7 +138,7 @@ public struct ArchiveBlock: Sendable {
         let checked = range.dropLast(Self.checkBytes)
         var reader = ByteReader(bytes, in: checked.upperBound..<range.upperBound)
         let sum = bytes[checked].withUnsafeBytes { CRC32.checksum($0) }
-        return (try? reader.u32()) == sum
+        return (try? reader.readU32()) == sum
     }
 
     // MARK: Changes
@@ -149,19 +149,19 @@ public struct ArchiveBlock: Sendable {
     public func forEachChange(after index: UInt64, _ visit: (ArchivedChange) -> Void) throws(StoreError) {
         var reader = ByteReader(self.body.bytes)
         while !reader.isAtEnd {
-            guard let offset = try? reader.varint(), let payload = try? reader.block(),
-                let restoreTime = Command.restoreTime(of: payload), offset <= .max - self.header.after
+            guard let offset = try? reader.readVarint(), let payload = try? reader.readSizedBytes(),
+                let restoreTime = PartitionCommand.restoreTime(of: payload), offset <= .max - self.header.after
             else { throw .corrupt("an archived entry after \(self.header.after)") }
             guard self.header.after + offset > index else { continue }
-            func emit(_ key: ItemKey, _ record: ItemRecord, _ deltas: StatsDelta) {
+            func visitChange(_ key: ItemKey, _ record: ItemRecord, _ deltas: PartitionStatsDelta) {
                 visit(ArchivedChange(key: key, restoreTime: restoreTime, record: record, deltas: deltas))
             }
-            switch try Command(payload) {
-            case .write(let write): emit(write.key, write.record, write.deltas)
+            switch try PartitionCommand(payload) {
+            case .write(let write): visitChange(write.key, write.record, write.deltas)
             case .transaction(let command):
-                for write in command.writes { emit(write.key, write.record, write.deltas) }
+                for write in command.writes { visitChange(write.key, write.record, write.deltas) }
             case .remoteBatch(let batch):
-                for winner in batch.winners { emit(winner.key, winner.record, winner.deltas) }
+                for winner in batch.winners { visitChange(winner.key, winner.record, winner.deltas) }
             default: break
             }
         }
@@ -173,7 +173,7 @@ public struct ArchivedChange: Sendable {
     public let key: ItemKey
     public let restoreTime: WallTime
     let record: ItemRecord
-    let deltas: StatsDelta
+    let deltas: PartitionStatsDelta
 
     /// Nil for a deletion.
     public var item: Item? { self.record.item }

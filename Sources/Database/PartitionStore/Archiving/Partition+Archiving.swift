@@ -4,37 +4,37 @@ public import Primitives
 /// The leader's proposals for point-in-time recovery.
 extension Partition {
     /// Returns a proposal's log payload, prefixed with a restore time if it changes archived items.
-    public mutating func payload(of proposal: Proposal, _ clocks: borrowing Clocks) -> [UInt8] {
+    public mutating func makeLogPayload(for proposal: Proposal, clocks: borrowing NodeClocks) -> [UInt8] {
         guard self.pending.archiving.id != nil, !proposal.changes.isEmpty,
-            Command.changesItems(proposal.payload)
+            PartitionCommand.changesItems(proposal.payload)
         else { return proposal.payload }
         let decidedAt = self.bug == .partsCountApart ? nil : proposal.decidedAt
         let restoreTime = self.pending.archiving.nextRestoreTime(now: clocks.unskewed, decidedAt: decidedAt)
-        return Command.prefixed(proposal.payload, restoreTime: restoreTime)
+        return PartitionCommand.prependRestoreTime(to: proposal.payload, time: restoreTime)
     }
 
     /// Returns the proposal with an earlier restore time, which never precedes that of the last.
     ///
     /// An MRSC write may be acknowledged in one region long before another region applies it.
-    public func backdated(_ proposal: Proposal, to time: WallTime) -> Proposal {
+    public func backdateRestoreTime(of proposal: Proposal, to time: WallTime) -> Proposal {
         var proposal = proposal
         proposal.decidedAt = max(time, self.pending.archiving.latest)
         return proposal
     }
 
-    public func proposal(_ command: ArchiveCommand) -> Proposal {
-        Proposal(payload: Command.archive(command).encoded, archive: command)
+    public func makeArchiveProposal(_ command: ArchiveCommand) -> Proposal {
+        Proposal(payload: PartitionCommand.archive(command).encoded, archive: command)
     }
 
     /// Returns a proposal to switch to the catalog's archive, or nil if none is needed.
-    public func proposal(archive wanted: UInt64?, catalog: UInt64, _ clocks: Clocks) -> Proposal? {
+    public func makeArchiveProposal(switchingTo wanted: UInt64?, catalog: UInt64, clocks: NodeClocks) -> Proposal? {
         precondition(self.isLeading, "only a leader decides")
         let present = self.pending.archiving
-        guard present.id != wanted, catalog >= present.catalog else { return nil }
+        guard present.id != wanted, catalog >= present.catalogVersion else { return nil }
         // Children inherit the archive from their parents, and closed parents start none.
         let id = self.pending.stage == .open ? wanted : nil
         guard self.pending.stage != .inheriting, id != present.id else { return nil }
-        return self.proposal(.switched(id, catalog: catalog, at: clocks.unskewed))
+        return self.makeArchiveProposal(.switched(id, catalog: catalog, at: clocks.unskewed))
     }
 
     /// Returns the highest watermark that is safe now.
@@ -42,7 +42,7 @@ extension Partition {
     /// A transaction may have committed at any time since it placed its intents, so the watermark
     /// stays below the oldest intent. It does not advance if an intent's age is unknown: the
     /// monotonic clock cannot date one from an earlier leader or from before the machine slept.
-    public func nextWatermark(_ clocks: Clocks, leadingSince: Instant) -> WallTime {
+    public func nextArchiveWatermark(_ clocks: NodeClocks, leadingSince: Instant) -> WallTime {
         let present = self.pending.archiving.watermark
         guard self.pending.stage == .open else { return present }
         let first = max(leadingSince, clocks.hybrid.unskewedSince)
@@ -77,19 +77,19 @@ public struct CheckpointedPartition: Equatable, Sendable {
 
     /// Reads the metadata, or returns nil unless the partition is open and archived.
     public init?(_ id: PartitionID, in store: any ReadableStore) throws(StoreError) {
-        let stage = try store.get(.meta, PartitionKeys.meta(id, .repartition))?.first
-        guard stage == nil || stage == Partition.Stage.open.rawValue,
-            var core = try store.get(.meta, PartitionKeys.meta(id, .core)).map({ ByteReader($0) }),
-            let record = try store.get(.meta, PartitionKeys.meta(id, .archiving))
+        let stage = try store.get(.meta, PartitionStoreKeys.metadataKey(id, kind: .repartition))?.first
+        guard stage == nil || stage == Partition.LifecycleStage.open.rawValue,
+            var core = try store.get(.meta, PartitionStoreKeys.metadataKey(id, kind: .core)).map({ ByteReader($0) }),
+            let record = try store.get(.meta, PartitionStoreKeys.metadataKey(id, kind: .archiving))
         else { return nil }
         do throws(DecodingError) {
             var reader = ByteReader(record)
             self.id = id
             self.range = try KeyRange(from: &reader)
             self.archiving = try PartitionArchiveState(from: &reader)
-            self.index = try core.varint()
-            self.itemCount = try core.varint()
-            self.sizeBytes = try core.varint()
+            self.index = try core.readVarint()
+            self.itemCount = try core.readVarint()
+            self.sizeBytes = try core.readVarint()
         } catch {
             throw .corrupt("the records of partition \(id.number)")
         }
@@ -97,20 +97,20 @@ public struct CheckpointedPartition: Equatable, Sendable {
     }
 
     public func encode(into writer: inout ByteWriter) {
-        writer.partition(self.id)
+        writer.writePartitionID(self.id)
         self.range.encode(into: &writer)
-        writer.varint(self.index)
-        writer.varint(self.itemCount)
-        writer.varint(self.sizeBytes)
+        writer.writeVarint(self.index)
+        writer.writeVarint(self.itemCount)
+        writer.writeVarint(self.sizeBytes)
         self.archiving.encode(into: &writer)
     }
 
     public init(from reader: inout ByteReader) throws(DecodingError) {
-        self.id = try reader.partition()
+        self.id = try reader.readPartitionID()
         self.range = try KeyRange(from: &reader)
-        self.index = try reader.varint()
-        self.itemCount = try reader.varint()
-        self.sizeBytes = try reader.varint()
+        self.index = try reader.readVarint()
+        self.itemCount = try reader.readVarint()
+        self.sizeBytes = try reader.readVarint()
         self.archiving = try PartitionArchiveState(from: &reader)
     }
 }

@@ -10,7 +10,7 @@ public struct PartitionArchiveState: Equatable, Sendable {
     /// The archive; nil while there is none.
     public private(set) var id: UInt64?
     /// The newest catalog version that set the archive; older versions are ignored.
-    public private(set) var catalog: UInt64 = 0
+    public private(set) var catalogVersion: UInt64 = 0
     /// The index at which archiving began or, in a child, at which the partition opened.
     public private(set) var start: UInt64 = 0
     /// The index up to which the backup store has the log or does not need it.
@@ -26,11 +26,11 @@ public struct PartitionArchiveState: Equatable, Sendable {
 
     /// Creates the state of a child partition that opens at `index`.
     init(inheriting parents: [(id: PartitionID, archiving: PartitionArchiveState)], at index: UInt64) {
-        guard let newest = parents.map(\.archiving).max(by: { $0.catalog < $1.catalog }) else {
+        guard let newest = parents.map(\.archiving).max(by: { $0.catalogVersion < $1.catalogVersion }) else {
             return
         }
         self.id = newest.id
-        self.catalog = newest.catalog
+        self.catalogVersion = newest.catalogVersion
         self.start = index
         self.cursor = index
         self.latest = parents.reduce(self.latest) { max($0, $1.archiving.latest) }
@@ -42,47 +42,47 @@ public struct PartitionArchiveState: Equatable, Sendable {
         switch command {
         case .switched(let id, let catalog, let time):
             self.id = id
-            self.catalog = catalog
+            self.catalogVersion = catalog
             self.start = index
             self.cursor = index
             self.parents = []
-            self.observe(time)
+            self.observeRestoreTime(time)
         case .reached(let watermark, let cursor):
             self.watermark = max(self.watermark, watermark)
             self.cursor = max(self.cursor, cursor)
-            self.observe(watermark)
+            self.observeRestoreTime(watermark)
         }
     }
 
-    mutating func observe(_ restoreTime: WallTime) { self.latest = max(self.latest, restoreTime) }
+    mutating func observeRestoreTime(_ restoreTime: WallTime) { self.latest = max(self.latest, restoreTime) }
 
     /// Returns the restore time of the next change; a transaction uses its decision time.
     mutating func nextRestoreTime(now: WallTime, decidedAt: WallTime?) -> WallTime {
         precondition(self.id != nil, "only an archived partition assigns restore times")
         let least = WallTime(nanoseconds: self.watermark.nanoseconds + 1)
         let restoreTime = max(decidedAt ?? max(now, self.latest), least)
-        self.observe(restoreTime)
+        self.observeRestoreTime(restoreTime)
         return restoreTime
     }
 
     func encode(into writer: inout ByteWriter) {
-        writer.optional(self.id) { $0.varint($1) }
-        writer.varint(self.catalog)
-        writer.varint(self.start)
-        writer.varint(self.cursor)
-        writer.u64(self.latest.nanoseconds)
-        writer.u64(self.watermark.nanoseconds)
-        writer.list(self.parents) { $0.partition($1) }
+        writer.writeOptional(self.id) { $0.writeVarint($1) }
+        writer.writeVarint(self.catalogVersion)
+        writer.writeVarint(self.start)
+        writer.writeVarint(self.cursor)
+        writer.writeU64(self.latest.nanoseconds)
+        writer.writeU64(self.watermark.nanoseconds)
+        writer.writeList(self.parents) { $0.writePartitionID($1) }
     }
 
     init(from reader: inout ByteReader) throws(DecodingError) {
-        self.id = try reader.optionalVarint()
-        self.catalog = try reader.varint()
-        self.start = try reader.varint()
-        self.cursor = try reader.varint()
-        self.latest = try reader.time()
-        self.watermark = try reader.time()
-        for _ in 0..<(try reader.count()) { self.parents.append(try reader.partition()) }
+        self.id = try reader.readOptionalVarint()
+        self.catalogVersion = try reader.readVarint()
+        self.start = try reader.readVarint()
+        self.cursor = try reader.readVarint()
+        self.latest = try reader.readWallTime()
+        self.watermark = try reader.readWallTime()
+        for _ in 0..<(try reader.readCount()) { self.parents.append(try reader.readPartitionID()) }
     }
 }
 
@@ -96,23 +96,23 @@ public enum ArchiveCommand: Equatable, Sendable {
     func encode(into writer: inout ByteWriter) {
         switch self {
         case .switched(let id, let catalog, let time):
-            writer.u8(1)
-            writer.optional(id) { $0.varint($1) }
-            writer.varint(catalog)
-            writer.u64(time.nanoseconds)
+            writer.writeU8(1)
+            writer.writeOptional(id) { $0.writeVarint($1) }
+            writer.writeVarint(catalog)
+            writer.writeU64(time.nanoseconds)
         case .reached(let watermark, let cursor):
-            writer.u8(2)
-            writer.u64(watermark.nanoseconds)
-            writer.varint(cursor)
+            writer.writeU8(2)
+            writer.writeU64(watermark.nanoseconds)
+            writer.writeVarint(cursor)
         }
     }
 
     init(from reader: inout ByteReader) throws(DecodingError) {
-        switch try reader.u8() {
+        switch try reader.readU8() {
         case 1:
-            let id = try reader.optionalVarint()
-            self = .switched(id, catalog: try reader.varint(), at: try reader.time())
-        case 2: self = .reached(try reader.time(), cursor: try reader.varint())
+            let id = try reader.readOptionalVarint()
+            self = .switched(id, catalog: try reader.readVarint(), at: try reader.readWallTime())
+        case 2: self = .reached(try reader.readWallTime(), cursor: try reader.readVarint())
         default: throw DecodingError(offset: reader.offset - 1)
         }
     }

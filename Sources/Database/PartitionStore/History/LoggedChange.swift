@@ -14,18 +14,18 @@ public struct LoggedChange: Sendable {
     /// Whether a backfill, a load or a split copied a version that existed before.
     private(set) var isCopy = false
     private(set) var isRemoval = false
-    let deltas: StatsDelta
+    let deltas: PartitionStatsDelta
     let index: IndexWriteInfo?
     let stream: StreamWriteInfo?
 
     /// Returns the changes in the payload of a log entry, in order.
     ///
     /// - Throws: `corrupt` if the payload cannot be decoded.
-    public static func all(in payload: [UInt8], at entry: UInt64) throws(StoreError) -> [Self] {
-        guard Command.changesItems(payload) || Command.kind(of: payload) == .inherited else {
+    public static func decodeAll(in payload: [UInt8], at entry: UInt64) throws(StoreError) -> [Self] {
+        guard PartitionCommand.changesItems(payload) || PartitionCommand.kind(of: payload) == .inherited else {
             return []
         }
-        switch try Command(payload) {
+        switch try PartitionCommand(payload) {
         case .write(let write): return [Self(write, entry, 0)]
         case .transaction(let command):
             return command.writes.enumerated().map { Self($1, entry, $0) }
@@ -36,7 +36,7 @@ public struct LoggedChange: Sendable {
         case .inherited(let command):
             return command.entries.compactMap { copy in
                 guard let record = copy.record else { return nil }
-                let version = RemoteBatchCommand.Winner(
+                let version = RemoteBatchCommand.WinningWrite(
                     key: copy.key,
                     deltas: copy.deltas,
                     record: record
@@ -52,7 +52,7 @@ public struct LoggedChange: Sendable {
         (self.key, self.record, self.deltas) = (write.key, write.record, write.deltas)
         (self.index, self.stream) = (write.index, write.stream)
         (self.committedAt, self.isRemoval) = (write.committedAt, write.isRemoval)
-        let size = UInt64(WriteCommand.size(write.key, write.record))
+        let size = UInt64(WriteCommand.changeSize(key: write.key, record: write.record))
         let before = ChangeTotals(
             changes: write.totals.changes - 1,
             bytes: write.totals.bytes - min(size, write.totals.bytes)
@@ -60,7 +60,7 @@ public struct LoggedChange: Sendable {
         self.totals = (before, write.totals)
     }
 
-    private init(_ winner: RemoteBatchCommand.Winner, _ entry: UInt64, _ offset: Int, isCopy: Bool) {
+    private init(_ winner: RemoteBatchCommand.WinningWrite, _ entry: UInt64, _ offset: Int, isCopy: Bool) {
         self.position = StreamPosition(entry: entry, offset: offset)
         (self.key, self.record, self.deltas) = (winner.key, winner.record, winner.deltas)
         (self.index, self.stream, self.isCopy) = (winner.index, winner.stream, isCopy)
@@ -82,9 +82,9 @@ public struct LoggedChange: Sendable {
     public var isStreamed: Bool { self.stream?.event != nil }
 
     /// Whether the change adds, rewrites or removes an entry of a global index.
-    public func affects(_ index: IndexDefinition) -> Bool {
+    public func affectsIndex(_ index: IndexDefinition) -> Bool {
         [self.index?.former, self.record.item].contains { item in
-            item.flatMap { index.formerKey(of: $0, at: self.key) } != nil
+            item.flatMap { index.oldEntryKey(of: $0, at: self.key) } != nil
         }
     }
 }

@@ -2,11 +2,11 @@ import DataModel
 import GlobalReplication
 import Primitives
 
-/// The effects of a ``TransferBatch`` on a child partition.
-struct InheritCommand: Equatable, Sendable {
+/// The effects of a ``PartitionTransferBatch`` on a child partition.
+struct CopyFromParentCommand: Equatable, Sendable {
     struct Entry: Equatable, Sendable {
         var key: ItemKey
-        var deltas: StatsDelta
+        var deltas: PartitionStatsDelta
         /// The new record, or nil to delete it.
         var record: ItemRecord?
         /// The data from which the child builds its own local index entries.
@@ -20,25 +20,25 @@ struct InheritCommand: Equatable, Sendable {
 
     func encode(into writer: inout ByteWriter) {
         self.progress.encode(into: &writer)
-        writer.varint(UInt64(self.entries.count))
+        writer.writeVarint(UInt64(self.entries.count))
         for entry in self.entries {
-            writer.block(entry.key.bytes)
+            writer.writeSizedBytes(entry.key.bytes)
             entry.deltas.encode(into: &writer)
-            writer.optional(entry.record) { $0.block($1.bytes) }
-            writer.optional(entry.index) { $1.encode(into: &$0) }
+            writer.writeOptional(entry.record) { $0.writeSizedBytes($1.bytes) }
+            writer.writeOptional(entry.index) { $1.encode(into: &$0) }
         }
         self.tokens.encode(into: &writer)
     }
 }
 
-extension InheritCommand {
+extension CopyFromParentCommand {
     init(from reader: inout ByteReader) throws(DecodingError) {
         self.init(progress: try ParentTransferProgress(from: &reader))
-        for _ in 0..<(try reader.count()) {
-            let key = try reader.itemKey()
-            let deltas = try StatsDelta(from: &reader)
-            let record = try reader.bool() ? try reader.record(try reader.block()) : nil
-            let index = try reader.bool() ? try IndexWriteInfo(from: &reader) : nil
+        for _ in 0..<(try reader.readCount()) {
+            let key = try reader.readItemKey()
+            let deltas = try PartitionStatsDelta(from: &reader)
+            let record = try reader.readBool() ? try reader.decodeItemRecord(try reader.readSizedBytes()) : nil
+            let index = try reader.readBool() ? try IndexWriteInfo(from: &reader) : nil
             self.entries.append(Entry(key: key, deltas: deltas, record: record, index: index))
         }
         self.tokens = try TransactionCommand(from: &reader)
@@ -54,14 +54,14 @@ extension Partition {
     // MARK: Evaluation
 
     /// Evaluates a batch from a parent.
-    public func evaluate(_ batch: TransferBatch, _ store: any Store) throws(StoreError)
-        -> BatchEvaluation
+    public func evaluateTransferBatch(_ batch: PartitionTransferBatch, store: any Store) throws(StoreError)
+        -> IncomingBatchDecision
     {
         precondition(self.isLeading, "only a leader decides")
         let (parent, upTo) = (batch.progress.parent, max(1, batch.upTo))
-        if self.stage != .inheriting || upTo <= self.parentTransfers.lastIndex(from: parent) { return .duplicate }
-        if upTo <= self.pending.parentTransfers.lastIndex(from: parent) { return .inFlight }
-        var command = InheritCommand(progress: batch.progress)
+        if self.stage != .inheriting || upTo <= self.parentTransfers.lastTransferredIndex(from: parent) { return .duplicate }
+        if upTo <= self.pending.parentTransfers.lastTransferredIndex(from: parent) { return .inFlight }
+        var command = CopyFromParentCommand(progress: batch.progress)
         var collections: [[UInt8]: UInt64] = [:]
         for item in batch.items {
             guard item.key.count > ItemKey.bytesMin, self.range.contains(item.key) else {
@@ -70,9 +70,9 @@ extension Partition {
             let key = ItemKey(trusted: item.key)
             let record = item.value.flatMap { try? ItemRecord($0) }
             guard (record == nil) == (item.value == nil) else { return .malformed }
-            let stored = try self.latestVersion(key, store).record
+            let stored = try self.latestVersion(of: key, in: store).record
             guard stored != record else { continue }
-            let part = try self.indexInfo(
+            let part = try self.makeIndexWriteInfo(
                 key,
                 replacing: stored,
                 by: record,
@@ -83,20 +83,20 @@ extension Partition {
             command.entries.append(
                 .init(
                     key: key,
-                    deltas: StatsDelta(from: stored, to: record),
+                    deltas: PartitionStatsDelta(from: stored, to: record),
                     record: record,
                     index: part
                 )
             )
         }
         if self.bug != .tokensNotInherited {
-            command.tokens.records = try self.mergedTokenRecords(from: batch.tokens, store)
+            command.tokens.records = try self.mergeIdempotencyTokens(from: batch.tokens, store: store)
         }
         return .proposal(
             Proposal(
-                payload: Command.inherited(command).encoded,
+                payload: PartitionCommand.inherited(command).encoded,
                 changes: command.entries.map { .init(key: $0.key, record: $0.record) },
-                collections: command.entries.compactMap { Proposal.CollectionSize($0.key, $0.index) },
+                collections: command.entries.compactMap { Proposal.CollectionSizeUpdate($0.key, $0.index) },
                 transaction: command.tokens,
                 inherited: batch.progress
             )
@@ -107,18 +107,18 @@ extension Partition {
     /// token.
     ///
     /// The home partition's record beats a copy, and a later use beats an earlier one.
-    private func mergedTokenRecords(from tokens: [TransferBatch.Record], _ store: any Store) throws(StoreError)
+    private func mergeIdempotencyTokens(from tokens: [PartitionTransferBatch.Record], store: any Store) throws(StoreError)
         -> [TransactionCommand.RecordUpdate]
     {
         precondition(self.stage == .inheriting, "a child inherits tokens only before it opens")
         var records: [TransactionCommand.RecordUpdate] = []
-        var taken: [[UInt8]: TokenRecord] = [:]
+        var taken: [[UInt8]: IdempotencyTokenRecord] = [:]
         for token in tokens {
-            guard let record = token.value.flatMap({ try? TokenRecord($0) }),
+            guard let record = token.value.flatMap({ try? IdempotencyTokenRecord($0) }),
                 let units = record.readUnits
             else { continue }
             var known = taken[token.key]
-            if known == nil { known = try self.tokenRecord(for: token.key, store) }
+            if known == nil { known = try self.idempotencyRecord(for: token.key, in: store) }
             if let known {
                 let isBetter =
                     known.transaction == record.transaction
@@ -126,51 +126,51 @@ extension Partition {
                 guard isBetter else { continue }
             }
             taken[token.key] = record
-            records.append(.init(key: PartitionKeys.token(self.id, token.key), value: token.value))
+            records.append(.init(key: PartitionStoreKeys.idempotencyTokenKey(self.id, token: token.key), value: token.value))
         }
         return records
     }
 
     // MARK: Applying
 
-    mutating func apply(
-        _ command: InheritCommand,
+    mutating func applyTransferBatch(
+        _ command: CopyFromParentCommand,
         at index: UInt64,
         _ store: any Store
     ) throws(StoreError) {
         for entry in command.entries {
             try self.updateStats(entry.deltas, for: entry.key)
-            let key = PartitionKeys.item(self.id, entry.key)
+            let key = PartitionStoreKeys.itemRecordKey(self.id, entry.key)
             if let record = entry.record {
                 store.put(.item, key, record.bytes)
             } else {
                 store.delete(.item, key)
             }
             if let part = entry.index {
-                try self.applyIndexes(part, entry.key, entry.record, store)
+                try self.updateLocalIndexes(part, key: entry.key, record: entry.record, store: store)
             }
         }
-        try self.apply(command.tokens, at: index, store)
+        try self.applyTransactionCommand(command.tokens, at: index, store)
         self.parentTransfers.advance(to: command.progress)
         self.dirty.insert(.repartition)
         let closed = self.parentTransfers.filter { $0.finalState != nil }
-        if KeyRangeProgress(covering: closed.map(\.range)).covers(self.range) { self.open(at: index) }
+        if KeyRangeProgress(covering: closed.map(\.range)).covers(self.range) { self.activateChildPartition(at: index) }
     }
 
     /// Opens the child with its parents' combined state, once all have closed and sent everything.
-    private mutating func open(at index: UInt64) {
+    private mutating func activateChildPartition(at index: UInt64) {
         let transfers = self.parentTransfers
         let finalStates = transfers.compactMap(\.finalState)
         let ranges = transfers.map(\.range)
         self.parentTransfers = []
         self.stage = .open
-        self.newest = finalStates.reduce(self.newest) { max($0, $1.newest) }
+        self.newestTimestamp = finalStates.reduce(self.newestTimestamp) { max($0, $1.newest) }
         self.keepsTombstones = finalStates.contains(where: \.keepsTombstones)
         self.inbound = InboundCursors(
             of: zip(ranges, finalStates).map { ($0, $1.inbound) },
             in: self.range
         )
-        self.fences = IndexFences(of: zip(ranges, finalStates).map { ($0, $1.fences) }, in: self.range)
+        self.fences = IndexSourceWatermarks(of: zip(ranges, finalStates).map { ($0, $1.fences) }, in: self.range)
         self.outbound = finalStates[0].regions
             .filter { region in finalStates.allSatisfy { $0.regions.contains(region) } }
             .map {
@@ -189,7 +189,7 @@ extension Partition {
                 )
             )
         }
-        self.inheritStreams(transfers, at: index)
+        self.inheritParentStreams(transfers, at: index)
         let archived = transfers.compactMap { progress in
             progress.finalState?.archiving.map { (progress.parent, $0) }
         }
@@ -203,7 +203,7 @@ extension Partition {
     }
 
     /// Opens a child shard and starts the parents' readers at its beginning.
-    private mutating func inheritStreams(_ transfers: [ParentTransferProgress], at index: UInt64) {
+    private mutating func inheritParentStreams(_ transfers: [ParentTransferProgress], at index: UInt64) {
         precondition(self.stage == .open, "a child's stream starts when the child opens")
         let finalStates = transfers.compactMap(\.finalState)
         self.streams = StreamShards(
@@ -212,20 +212,20 @@ extension Partition {
         )
         let streamed = finalStates.filter { $0.shard != nil }
         guard let shard = streamed.max(by: { $0.catalog < $1.catalog })?.shard else { return }
-        var subShards: [SubShard] = []
+        var subShards: [StreamSubShard] = []
         for progress in transfers {
             guard let keys = progress.range.intersection(self.range) else { continue }
             if let own = progress.finalState?.shard, own.stream == shard.stream {
-                subShards += own.children(in: keys, of: progress.parent)
+                subShards += own.childSubShards(in: keys, of: progress.parent)
             } else {
-                subShards.append(SubShard(keys: keys))
+                subShards.append(StreamSubShard(keys: keys))
             }
         }
         self.streamed.at = streamed.compactMap { $0.shard?.closedAt }.max() ?? shard.openedAt
-        self.streams.openChild(of: shard, subShards, at: self.streamed.at, index)
+        self.streams.openChildShard(of: shard, subShards: subShards, at: self.streamed.at, index: index)
         for checkpoint in streamed.flatMap({ $0.readers.all }) {
             let start = StreamPosition(entry: index)
-            self.readers.advance(to: ReaderCheckpoint(checkpoint.reader, start, state: [], catalog: checkpoint.catalog))
+            self.readers.advance(to: StreamReaderCheckpoint(checkpoint.reader, start, state: [], catalog: checkpoint.catalog))
         }
     }
 }

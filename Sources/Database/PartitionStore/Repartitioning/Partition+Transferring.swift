@@ -3,7 +3,7 @@ public import GlobalReplication
 import Primitives
 
 /// The position at which to resume copying a partition: first its items, then its tokens.
-public struct CopyPosition: Equatable, Sendable {
+public struct PartitionCopyCursor: Equatable, Sendable {
     fileprivate var isCopyingTokens = false
     /// A stored key.
     fileprivate var after: [UInt8]?
@@ -16,9 +16,9 @@ public struct CopyPosition: Equatable, Sendable {
 extension Partition {
     // MARK: Commands
 
-    public func proposal(_ command: TransferCommand) -> Proposal {
+    public func makeTransferProposal(_ command: PartitionTransferCommand) -> Proposal {
         Proposal(
-            payload: Command.transfer(command).encoded,
+            payload: PartitionCommand.transfer(command).encoded,
             streams: command.streams,
             transfer: command
         )
@@ -28,16 +28,16 @@ extension Partition {
     ///
     /// Intents are not transferred, so only this partition can resolve them. The children have all
     /// changes up to `cursor`.
-    public func closingProposal(cursor: UInt64, _ clocks: Clocks) -> Proposal? {
+    public func makeCloseProposal(cursor: UInt64, clocks: NodeClocks) -> Proposal? {
         precondition(self.isLeading, "only a leader decides")
         guard self.hasNoIntents || self.bug == .splitForgetsMark else { return nil }
         let regions = self.outbound.filter { !$0.isRemoved }
             .map { ReplicaMembership($0.destination, since: $0.joined) }
-        return self.proposal(.closed(at: clocks.wall, cursor: cursor, regions: regions))
+        return self.makeTransferProposal(.closed(at: clocks.wall, cursor: cursor, regions: regions))
     }
 
     /// Whether the partition's stage, counting pending proposals, allows this proposal.
-    public func admits(_ proposal: Proposal) -> Bool {
+    public func allowsProposal(_ proposal: Proposal) -> Bool {
         switch self.pending.stage {
         case .open: true
         case .inheriting: proposal.inherited != nil
@@ -49,7 +49,7 @@ extension Partition {
         }
     }
 
-    mutating func apply(_ command: TransferCommand, at index: UInt64, _ store: any Store) {
+    mutating func applyTransferCommand(_ command: PartitionTransferCommand, at index: UInt64, _ store: any Store) {
         command.apply(to: &self.transfer, at: index)
         self.dirty.insert(.repartition)
         if let streams = command.streams {
@@ -62,20 +62,20 @@ extension Partition {
 
     /// Deletes the items and local indexes, but keeps shards, conflicts and transaction decisions.
     private mutating func deleteItems(_ store: any Store) {
-        for space in [StoreSpace.item, .index] {
+        for space in [StoreKeyspace.item, .index] {
             store.deleteRange(
                 space,
-                from: PartitionKeys.prefix(self.id),
-                to: PartitionKeys.end(self.id)
+                from: PartitionStoreKeys.prefix(self.id),
+                to: PartitionStoreKeys.upperBound(of: self.id)
             )
         }
         store.deleteRange(
             .meta,
-            from: PartitionKeys.meta(self.id, .digest),
-            to: PartitionKeys.groupRecord(self.id)
+            from: PartitionStoreKeys.metadataKey(self.id, kind: .digest),
+            to: PartitionStoreKeys.raftGroupStateKey(self.id)
         )
         (self.itemCount, self.sizeBytes, self.tombstoneCount) = (0, 0, 0)
-        self.digest = Digest(covering: self.range)
+        self.digest = BucketedItemDigest(covering: self.range)
         self.localCounts = self.localCounts.map { _ in LocalIndexCounts() }
         self.outbound = []
         self.indexes = []
@@ -84,12 +84,12 @@ extension Partition {
     }
 
     /// Whether the partition still holds any transaction decision.
-    public func hasDecisions(_ store: any Store) throws(StoreError) -> Bool {
+    public func hasTransactionDecisions(in store: any Store) throws(StoreError) -> Bool {
         var isFound = !self.pending.transactionRecords.isEmpty
         try store.scan(
             .transaction,
-            from: PartitionKeys.decisions(self.id),
-            to: PartitionKeys.tokens(self.id),
+            from: PartitionStoreKeys.decisionsPrefix(self.id),
+            to: PartitionStoreKeys.idempotencyTokensPrefix(self.id),
             reverse: false
         ) { _, _ in
             isFound = true
@@ -105,21 +105,21 @@ extension Partition {
     /// The store must have committed ``OutboundTransfer/start``, so that any change the scan misses
     /// is in the log after it.
     public func nextCopyChunk(
-        from position: CopyPosition,
+        from position: PartitionCopyCursor,
         bytesMax: Int,
         recordsMax: Int,
         _ store: any Store
-    ) throws(StoreError) -> (transferBatch: TransferBatch, next: CopyPosition?) {
+    ) throws(StoreError) -> (transferBatch: PartitionTransferBatch, next: PartitionCopyCursor?) {
         let prefix =
-            position.isCopyingTokens ? PartitionKeys.tokens(self.id) : PartitionKeys.prefix(self.id)
-        var records: [TransferBatch.Record] = []
+            position.isCopyingTokens ? PartitionStoreKeys.idempotencyTokensPrefix(self.id) : PartitionStoreKeys.prefix(self.id)
+        var records: [PartitionTransferBatch.Record] = []
         var bytes = 0
         var next = position
         next.after = nil
         try store.scan(
             position.isCopyingTokens ? .transaction : .item,
             from: position.after.map { $0 + [0] } ?? prefix,
-            to: PartitionKeys.end(self.id),
+            to: PartitionStoreKeys.upperBound(of: self.id),
             reverse: false
         ) { key, value in
             records.append(.init(key: Array(key[prefix.count...]), value: Array(value)))
@@ -128,7 +128,7 @@ extension Partition {
             next.after = Array(key)
             return false
         }
-        var batch = TransferBatch(ParentTransferProgress(parent: self.id, range: self.range, upTo: 0))
+        var batch = PartitionTransferBatch(ParentTransferProgress(parent: self.id, range: self.range, upTo: 0))
         if position.isCopyingTokens { batch.tokens = records } else { batch.items = records }
         guard next.after == nil else { return (batch, next) }
         next.isCopyingTokens = true
@@ -137,15 +137,15 @@ extension Partition {
 
     /// Returns the collected changes as a batch, with the final state if they reach the closing
     /// entry.
-    public func transferBatch(from collector: TransferCollector) -> TransferBatch {
-        var batch = TransferBatch(ParentTransferProgress(parent: self.id, range: self.range, upTo: collector.read))
+    public func makeTransferBatch(from collector: TransferChangeCollector) -> PartitionTransferBatch {
+        var batch = PartitionTransferBatch(ParentTransferProgress(parent: self.id, range: self.range, upTo: collector.lastReadIndex))
         batch.items = collector.items
         batch.tokens = collector.tokens
-        guard let transfer = self.transfer, transfer.closedAt == collector.read else {
+        guard let transfer = self.transfer, transfer.closedAt == collector.lastReadIndex else {
             return batch
         }
-        batch.progress.finalState = ParentFinalState(
-            newest: self.newest,
+        batch.progress.finalState = ParentPartitionFinalState(
+            newest: self.newestTimestamp,
             keepsTombstones: self.keepsTombstones,
             inbound: self.inbound,
             fences: self.fences,
@@ -154,7 +154,7 @@ extension Partition {
             shard: self.streams.all.last { $0.end == transfer.closedAt },
             readers: self.readers,
             catalog: self.streams.catalog,
-            entries: self.streams.offset + collector.read,
+            entries: self.streams.offset + collector.lastReadIndex,
             archiving: self.archiving.id == nil ? nil : self.archiving
         )
         return batch

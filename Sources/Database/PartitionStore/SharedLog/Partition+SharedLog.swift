@@ -3,31 +3,31 @@ public import Primitives
 
 /// Applies shared log commands to the store.
 extension Partition {
-    public func proposal(_ command: SharedLogCommand) -> Proposal {
-        Proposal(payload: Command.sharedLog(command).encoded)
+    public func makeSharedLogProposal(_ command: SharedLogCommand) -> Proposal {
+        Proposal(payload: PartitionCommand.sharedLog(command).encoded)
     }
 
-    mutating func apply(_ command: SharedLogCommand, _ store: any Store) {
+    mutating func applySharedLogCommand(_ command: SharedLogCommand, to store: any Store) {
         self.dirty.insert(.sharedLog)
         switch command {
         case .opened(let id, let catalog):
             self.dropSharedLog(store)
             self.sharedLog = SharedLog(stage: .open, id: id, catalog: catalog)
             // New entries must have later timestamps than any existing tombstone.
-            self.sharedLog.latest = self.newest.time
+            self.sharedLog.latest = self.newestTimestamp.time
         case .voted(let term, let vote): (self.sharedLog.term, self.sharedLog.vote) = (term, vote)
         case .appended(let first, let entries, let latest):
             let end = first + UInt64(entries.count)
-            self.dropSharedEntries(end..<max(end, self.sharedLog.last.index + 1), store)
+            self.deleteSharedLogEntries(end..<max(end, self.sharedLog.last.index + 1), from: store)
             for (index, entry) in zip(first..., entries) {
                 var writer = ByteWriter(reserving: 16 + entry.payload.count)
                 entry.encode(into: &writer)
-                store.put(.meta, PartitionKeys.sharedEntry(self.id, index), writer.bytes)
+                store.put(.meta, PartitionStoreKeys.sharedLogEntryKey(self.id, index: index), writer.bytes)
                 self.sharedLog.last = .init(index: index, term: entry.term)
             }
             self.sharedLog.latest = max(self.sharedLog.latest, latest)
         case .advanced(let applied, let base):
-            self.dropSharedEntries(self.sharedLog.base.index + 1..<base.index + 1, store)
+            self.deleteSharedLogEntries(self.sharedLog.base.index + 1..<base.index + 1, from: store)
             (self.sharedLog.applied, self.sharedLog.base) = (applied, base)
         case .ended(let index): (self.sharedLog.stage, self.sharedLog.applied) = (.ended, index)
         case .survivorChosen(let region, let index):
@@ -39,14 +39,14 @@ extension Partition {
     }
 
     /// Deletes entries one by one, because many range tombstones slow down all reads.
-    private func dropSharedEntries(_ indexes: Range<UInt64>, _ store: any Store) {
-        for index in indexes { store.delete(.meta, PartitionKeys.sharedEntry(self.id, index)) }
+    private func deleteSharedLogEntries(_ indexes: Range<UInt64>, from store: any Store) {
+        for index in indexes { store.delete(.meta, PartitionStoreKeys.sharedLogEntryKey(self.id, index: index)) }
     }
 
     func dropSharedLog(_ store: any Store) {
         guard self.sharedLog.stage != .closed else { return }
-        let first = PartitionKeys.sharedEntry(self.id, 0)
-        store.deleteRange(.meta, from: first, to: PartitionKeys.sharedEntry(self.id, .max))
+        let first = PartitionStoreKeys.sharedLogEntryKey(self.id, index: 0)
+        store.deleteRange(.meta, from: first, to: PartitionStoreKeys.sharedLogEntryKey(self.id, index: .max))
     }
 }
 
@@ -54,7 +54,7 @@ extension SharedLog {
     /// Reads a range of a partition's shared log, stopping once it reaches `bytesMax`.
     ///
     /// - Throws: a store error, or `corrupt` if an entry cannot be decoded.
-    public static func entries(
+    public static func readEntries(
         _ indexes: ClosedRange<UInt64>,
         of partition: PartitionID,
         bytesMax: Int,
@@ -63,7 +63,7 @@ extension SharedLog {
         var entries: [Entry] = []
         var bytes = 0
         for index in indexes {
-            guard let value = try store.get(.meta, PartitionKeys.sharedEntry(partition, index))
+            guard let value = try store.get(.meta, PartitionStoreKeys.sharedLogEntryKey(partition, index: index))
             else { break }
             var reader = ByteReader(value)
             guard let entry = try? Entry(from: &reader) else {

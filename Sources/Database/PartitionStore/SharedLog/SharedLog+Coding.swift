@@ -5,46 +5,46 @@ extension SharedLog {
     private static let hasSurvivor: UInt8 = 0x80
 
     func encode(into writer: inout ByteWriter) {
-        writer.u8(self.stage.rawValue | (self.survivor == nil ? 0 : Self.hasSurvivor))
-        if let survivor { writer.u8(survivor.rank) }
-        writer.u64(self.id)
-        writer.varint(self.catalog)
-        writer.varint(self.term)
-        writer.vote(self.vote)
-        writer.position(self.base)
-        writer.position(self.last)
-        writer.varint(self.applied)
-        writer.u64(self.latest)
-        writer.u64(self.written)
+        writer.writeU8(self.stage.rawValue | (self.survivor == nil ? 0 : Self.hasSurvivor))
+        if let survivor { writer.writeU8(survivor.rank) }
+        writer.writeU64(self.id)
+        writer.writeVarint(self.catalog)
+        writer.writeVarint(self.term)
+        writer.writeVote(self.vote)
+        writer.writeSharedLogPosition(self.base)
+        writer.writeSharedLogPosition(self.last)
+        writer.writeVarint(self.applied)
+        writer.writeU64(self.latest)
+        writer.writeU64(self.written)
     }
 
     init(from reader: inout ByteReader) throws(DecodingError) {
-        let first = try reader.u8()
+        let first = try reader.readU8()
         guard let stage = Stage(rawValue: first & ~Self.hasSurvivor) else {
             throw DecodingError(offset: 0)
         }
         self.stage = stage
-        if first & Self.hasSurvivor != 0 { self.survivor = RegionID(try reader.u8()) }
-        self.id = try reader.u64()
-        self.catalog = try reader.varint()
-        self.term = try reader.varint()
-        self.vote = try reader.vote()
-        self.base = try reader.position()
-        self.last = try reader.position()
-        self.applied = try reader.varint()
-        self.latest = try reader.u64()
-        self.written = try reader.u64()
+        if first & Self.hasSurvivor != 0 { self.survivor = RegionID(try reader.readU8()) }
+        self.id = try reader.readU64()
+        self.catalog = try reader.readVarint()
+        self.term = try reader.readVarint()
+        self.vote = try reader.readVote()
+        self.base = try reader.readSharedLogPosition()
+        self.last = try reader.readSharedLogPosition()
+        self.applied = try reader.readVarint()
+        self.latest = try reader.readU64()
+        self.written = try reader.readU64()
     }
 }
 
 extension SharedLog.Entry {
     func encode(into writer: inout ByteWriter) {
-        writer.varint(self.term)
-        writer.block(self.payload)
+        writer.writeVarint(self.term)
+        writer.writeSizedBytes(self.payload)
     }
 
     init(from reader: inout ByteReader) throws(DecodingError) {
-        self.init(term: try reader.varint(), payload: try reader.block())
+        self.init(term: try reader.readVarint(), payload: try reader.readSizedBytes())
     }
 }
 
@@ -52,69 +52,69 @@ extension SharedLogCommand {
     func encode(into writer: inout ByteWriter) {
         switch self {
         case .opened(let id, let catalog):
-            writer.u8(1)
-            writer.u64(id)
-            writer.varint(catalog)
+            writer.writeU8(1)
+            writer.writeU64(id)
+            writer.writeVarint(catalog)
         case .voted(let term, let vote):
-            writer.u8(2)
-            writer.varint(term)
-            writer.vote(vote)
+            writer.writeU8(2)
+            writer.writeVarint(term)
+            writer.writeVote(vote)
         case .appended(let first, let entries, let latest):
-            writer.u8(3)
-            writer.varint(first)
-            writer.varint(UInt64(entries.count))
+            writer.writeU8(3)
+            writer.writeVarint(first)
+            writer.writeVarint(UInt64(entries.count))
             for entry in entries { entry.encode(into: &writer) }
-            writer.u64(latest)
+            writer.writeU64(latest)
         case .advanced(let applied, let base):
-            writer.u8(4)
-            writer.varint(applied)
-            writer.position(base)
+            writer.writeU8(4)
+            writer.writeVarint(applied)
+            writer.writeSharedLogPosition(base)
         case .ended(let index):
-            writer.u8(5)
-            writer.varint(index)
+            writer.writeU8(5)
+            writer.writeVarint(index)
         case .closed(let catalog):
-            writer.u8(6)
-            writer.varint(catalog)
+            writer.writeU8(6)
+            writer.writeVarint(catalog)
         case .survivorChosen(let region, let index):
-            writer.u8(7)
-            writer.u8(region.rank)
-            writer.varint(index)
+            writer.writeU8(7)
+            writer.writeU8(region.rank)
+            writer.writeVarint(index)
         }
     }
 
     init(from reader: inout ByteReader) throws(DecodingError) {
-        switch try reader.u8() {
-        case 1: self = .opened(id: try reader.u64(), catalog: try reader.varint())
-        case 2: self = .voted(term: try reader.varint(), try reader.vote())
+        switch try reader.readU8() {
+        case 1: self = .opened(id: try reader.readU64(), catalog: try reader.readVarint())
+        case 2: self = .voted(term: try reader.readVarint(), try reader.readVote())
         case 3:
-            let first = try reader.varint()
+            let first = try reader.readVarint()
             var entries: [SharedLog.Entry] = []
-            for _ in 0..<(try reader.count()) { entries.append(try .init(from: &reader)) }
-            self = .appended(from: first, entries, latest: try reader.u64())
-        case 4: self = .advanced(applied: try reader.varint(), base: try reader.position())
-        case 5: self = .ended(at: try reader.varint())
-        case 6: self = .closed(catalog: try reader.varint())
-        case 7: self = .survivorChosen(survivor: RegionID(try reader.u8()), at: try reader.varint())
+            for _ in 0..<(try reader.readCount()) { entries.append(try .init(from: &reader)) }
+            self = .appended(from: first, entries, latest: try reader.readU64())
+        case 4: self = .advanced(applied: try reader.readVarint(), base: try reader.readSharedLogPosition())
+        case 5: self = .ended(at: try reader.readVarint())
+        case 6: self = .closed(catalog: try reader.readVarint())
+        case 7: self = .survivorChosen(survivor: RegionID(try reader.readU8()), at: try reader.readVarint())
         default: throw DecodingError(offset: reader.offset)
         }
     }
 }
 
 extension ByteWriter {
-    fileprivate mutating func vote(_ region: RegionID?) { self.optional(region) { $0.u8($1.rank) } }
+    fileprivate mutating func writeVote(_ region: RegionID?) { self.writeOptional(region) { $0.writeU8($1.rank) } }
 
-    fileprivate mutating func position(_ position: SharedLog.Position) {
-        self.varint(position.index)
-        self.varint(position.term)
+    fileprivate mutating func writeSharedLogPosition(_ position: SharedLog.Position) {
+        self.writeVarint(position.index)
+        self.writeVarint(position.term)
     }
 }
 
 extension ByteReader {
-    fileprivate mutating func vote() throws(DecodingError) -> RegionID? {
-        try self.bool() ? RegionID(try self.u8()) : nil
+    fileprivate mutating func readVote() throws(DecodingError) -> RegionID? {
+        try self.readBool() ? RegionID(try self.readU8()) : nil
     }
 
-    fileprivate mutating func position() throws(DecodingError) -> SharedLog.Position {
-        .init(index: try self.varint(), term: try self.varint())
+    fileprivate mutating func readSharedLogPosition() throws(DecodingError) -> SharedLog.Position {
+        .init(index: try self.readVarint(), term: try self.readVarint())
     }
 }

@@ -8,13 +8,13 @@ struct OldImageDiff: Equatable, Sendable {
     /// The lengths of the prefix and suffix that both images share.
     private let prefixLength: Int
     private let suffixLength: Int
-    private let between: [UInt8]
+    private let differingBytes: [UInt8]
 
     /// The approximate encoded size.
-    var size: Int { 4 + self.between.count }
+    var size: Int { 4 + self.differingBytes.count }
 
     init(_ old: ItemRecord, before new: ItemRecord) {
-        (self.prefixLength, self.suffixLength, self.between) = old.withImage { old in
+        (self.prefixLength, self.suffixLength, self.differingBytes) = old.withImage { old in
             new.withImage { new in
                 let front = Self.commonPrefixLength(old, new)
                 let back = Self.commonSuffixLength(old, new, atMost: min(old.count, new.count) - front)
@@ -26,13 +26,13 @@ struct OldImageDiff: Equatable, Sendable {
     }
 
     /// Reconstructs the old item from the version that replaced it.
-    func item(before new: ItemRecord) throws(StoreError) -> Item {
+    func reconstructOldItem(from new: ItemRecord) throws(StoreError) -> Item {
         let bytes: [UInt8]? = new.withImage { new in
             guard self.prefixLength <= new.count, self.suffixLength <= new.count - self.prefixLength else { return nil }
             var bytes: [UInt8] = []
-            bytes.reserveCapacity(self.prefixLength + self.between.count + self.suffixLength)
+            bytes.reserveCapacity(self.prefixLength + self.differingBytes.count + self.suffixLength)
             bytes.append(contentsOf: UnsafeRawBufferPointer(rebasing: new[..<self.prefixLength]))
-            bytes.append(contentsOf: self.between)
+            bytes.append(contentsOf: self.differingBytes)
             bytes.append(
                 contentsOf: UnsafeRawBufferPointer(rebasing: new[(new.count - self.suffixLength)...])
             )
@@ -50,7 +50,7 @@ struct OldImageDiff: Equatable, Sendable {
     ) -> Int {
         let most = min(old.count, new.count)
         var count = 0
-        while count + 8 <= most, self.word(old, count) == self.word(new, count) { count += 8 }
+        while count + 8 <= most, self.loadUInt64(old, at: count) == self.loadUInt64(new, at: count) { count += 8 }
         while count < most, old[count] == new[count] { count += 1 }
         return count
     }
@@ -63,7 +63,7 @@ struct OldImageDiff: Equatable, Sendable {
         precondition(most <= min(old.count, new.count), "a common suffix fits both images")
         var count = 0
         while count + 8 <= most,
-            self.word(old, old.count - count - 8) == self.word(new, new.count - count - 8)
+            self.loadUInt64(old, at: old.count - count - 8) == self.loadUInt64(new, at: new.count - count - 8)
         {
             count += 8
         }
@@ -71,21 +71,21 @@ struct OldImageDiff: Equatable, Sendable {
         return count
     }
 
-    private static func word(_ bytes: UnsafeRawBufferPointer, _ offset: Int) -> UInt64 {
+    private static func loadUInt64(_ bytes: UnsafeRawBufferPointer, at offset: Int) -> UInt64 {
         bytes.loadUnaligned(fromByteOffset: offset, as: UInt64.self)
     }
 
     // MARK: Coding
 
     func encode(into writer: inout ByteWriter) {
-        writer.varint(UInt64(self.prefixLength))
-        writer.varint(UInt64(self.suffixLength))
-        writer.block(self.between)
+        writer.writeVarint(UInt64(self.prefixLength))
+        writer.writeVarint(UInt64(self.suffixLength))
+        writer.writeSizedBytes(self.differingBytes)
     }
 
     init(from reader: inout ByteReader) throws(DecodingError) {
-        self.prefixLength = Int(clamping: try reader.varint())
-        self.suffixLength = Int(clamping: try reader.varint())
-        self.between = try reader.block()
+        self.prefixLength = Int(clamping: try reader.readVarint())
+        self.suffixLength = Int(clamping: try reader.readVarint())
+        self.differingBytes = try reader.readSizedBytes()
     }
 }

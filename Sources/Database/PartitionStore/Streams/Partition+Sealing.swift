@@ -4,14 +4,14 @@ import Primitives
 /// Seals the partitions of a deleted table whose streams remain readable.
 extension Partition {
     /// Deletes everything except the stream state and the Raft position.
-    mutating func seal(_ store: any Store) {
+    mutating func deleteAllExceptStreams(in store: any Store) {
         precondition(self.streams.isSealed, "the stream is sealed before the items are deleted")
-        let end = PartitionKeys.end(self.id)
-        for space in [StoreSpace.item, .ledger, .index, .transaction] {
-            store.deleteRange(space, from: PartitionKeys.prefix(self.id), to: end)
+        let end = PartitionStoreKeys.upperBound(of: self.id)
+        for space in [StoreKeyspace.item, .ledger, .index, .transaction] {
+            store.deleteRange(space, from: PartitionStoreKeys.prefix(self.id), to: end)
         }
         self.dropSharedLog(store)
-        store.deleteRange(.meta, from: self.coreKey, to: PartitionKeys.groupRecord(self.id))
+        store.deleteRange(.meta, from: self.coreKey, to: PartitionStoreKeys.raftGroupStateKey(self.id))
         var rest = Partition(
             id: self.id,
             descriptor: self.descriptor,
@@ -20,7 +20,7 @@ extension Partition {
         )
         rest.appliedIndex = self.appliedIndex
         rest.storeCursor.index = self.storeCursor.index
-        rest.newest = self.newest
+        rest.newestTimestamp = self.newestTimestamp
         rest.streams = self.streams
         rest.readers = self.readers
         rest.streamed = self.streamed

@@ -7,11 +7,11 @@ extension Partition {
     // MARK: Changes
 
     /// Returns the stream data to log with a write while `shard` is open.
-    func streamInfo(
+    func makeStreamWriteInfo(
         in shard: StreamShard,
         replacing old: ItemRecord?,
         by new: ItemRecord,
-        _ clocks: Clocks
+        _ clocks: NodeClocks
     ) -> StreamWriteInfo {
         precondition(shard.end == nil, "only an open shard takes records")
         let event: StreamEvent?
@@ -33,8 +33,8 @@ extension Partition {
     }
 
     /// Updates the stream's size and last record time for an applied write.
-    mutating func recordStreamed(_ part: StreamWriteInfo, _ key: ItemKey, _ record: ItemRecord) {
-        self.streamed.bytes += UInt64(WriteCommand.size(key, record))
+    mutating func updateStreamStats(_ part: StreamWriteInfo, key: ItemKey, record: ItemRecord) {
+        self.streamed.bytes += UInt64(WriteCommand.changeSize(key: key, record: record))
         self.streamed.bytes += UInt64(part.former?.size ?? 0)
         self.streamed.at = part.at
     }
@@ -68,13 +68,13 @@ extension Partition {
     /// `desired` is the stream in catalog version `catalog`, and is ignored if a newer version has
     /// been seen. `seals` means that the table was deleted. The open shard rolls over at once if it
     /// started at the index `rolls`.
-    public func streamProposal(
+    public func makeShardProposal(
         _ desired: DesiredStream?,
         catalog: UInt64,
         seals: Bool = false,
         rolls: UInt64? = nil,
         _ limits: ShardLimits,
-        _ clocks: Clocks
+        _ clocks: NodeClocks
     ) -> Proposal? {
         precondition(self.isLeading, "only a leader decides")
         let shards = self.pending.streams
@@ -91,7 +91,7 @@ extension Partition {
         } else if !isWanted, catalog >= shards.catalog {
             command.closes = open != nil
             command.opening = desired.map { .init(stream: $0.id, images: $0.images) }
-        } else if let open, open.start == rolls || self.isFull(open, limits, clocks.wall) {
+        } else if let open, open.start == rolls || self.shouldRollOverShard(open, limits: limits, now: clocks.wall) {
             command.closes = true
             command.opening = .init(stream: open.stream, images: open.images)
         }
@@ -99,50 +99,50 @@ extension Partition {
             command.opening == nil || self.pending.stage == .open && !shards.isSealed,
             "a closed or sealed partition opens no shard"
         )
-        self.trimShards(&command, shards, limits)
+        self.planShardTrim(&command, shards: shards, limits: limits)
         guard command.closes || command.opening != nil || command.keptFrom > 0 || isToSeal else {
             return nil
         }
-        return Proposal(payload: Command.streamChanged(command).encoded, streams: command)
+        return Proposal(payload: PartitionCommand.streamChanged(command).encoded, streams: command)
     }
 
-    private func isFull(_ shard: StreamShard, _ limits: ShardLimits, _ now: WallTime) -> Bool {
+    private func shouldRollOverShard(_ shard: StreamShard, limits: ShardLimits, now: WallTime) -> Bool {
         precondition(shard.end == nil, "only an open shard rolls over")
         let age = now.nanoseconds - min(now.nanoseconds, shard.openedAt.nanoseconds)
         // Roll over at a quarter of the limit, so that trimming one shard drops only that much.
-        return age >= limits.ageMax || self.bytes(since: shard) >= limits.bytesMax / 4
+        return age >= limits.ageMax || self.streamBytesWritten(since: shard) >= limits.bytesMax / 4
     }
 
     /// Trims expired shards, and the oldest closed shards while the size limit is exceeded.
-    private func trimShards(
+    private func planShardTrim(
         _ command: inout StreamCommand,
-        _ shards: StreamShards,
-        _ limits: ShardLimits
+        shards: StreamShards,
+        limits: ShardLimits
     ) {
         let oldest = command.at.nanoseconds - min(command.at.nanoseconds, limits.keptFor)
         for shard in shards.all {
             guard let closedAt = shard.closedAt else { return }
             let isOld = closedAt.nanoseconds < oldest
-            guard isOld || self.bytes(since: shard) > limits.bytesMax else { return }
+            guard isOld || self.streamBytesWritten(since: shard) > limits.bytesMax else { return }
             command.keptFrom = shard.start + 1
             if !isOld { command.isEarly = true }
         }
     }
 
     /// Returns the bytes written to a shard and all later ones.
-    private func bytes(since shard: StreamShard) -> UInt64 {
+    private func streamBytesWritten(since shard: StreamShard) -> UInt64 {
         self.streamed.bytes - min(self.streamed.bytes, shard.bytesBefore)
     }
 
     /// The total size of the retained shards.
-    public var shardBytes: UInt64 { self.streams.all.first.map(self.bytes) ?? 0 }
+    public var shardBytes: UInt64 { self.streams.all.first.map(self.streamBytesWritten) ?? 0 }
 
     /// Returns the total size of one stream's shards.
     public func shardBytes(of stream: StreamID) -> UInt64 {
         let shards = self.streams.all
         guard let first = shards.firstIndex(where: { $0.stream == stream }) else { return 0 }
         let next = shards[first...].first { $0.stream != stream }
-        return self.bytes(since: shards[first]) - (next.map(self.bytes) ?? 0)
+        return self.streamBytesWritten(since: shards[first]) - (next.map(self.streamBytesWritten) ?? 0)
     }
 
     /// The first log index that stream readers may still request, or nil without shards.

@@ -32,26 +32,26 @@ public struct StreamRecord: Equatable, Sendable {
     public var at: WallTime
     public var isExpiry: Bool
     /// The item before, where the shard shows former images.
-    public var former: Item?
+    public var oldImage: Item?
     /// The item after; nil for a removal.
-    public var current: Item?
+    public var newImage: Item?
 
     /// The approximate size, for limiting reads.
     public var size: Int {
-        64 + self.key.bytes.count + (self.former?.bytes.count ?? 0)
-            + (self.current?.bytes.count ?? 0)
+        64 + self.key.bytes.count + (self.oldImage?.bytes.count ?? 0)
+            + (self.newImage?.bytes.count ?? 0)
     }
 
     /// The changes of one log entry, in their order.
     ///
     /// - Throws: `corrupt` when it cannot be read.
-    public static func all(
+    public static func decodeAll(
         in payload: [UInt8],
         at index: UInt64
     ) throws(StoreError) -> [StreamRecord] {
-        guard Command.changesItems(payload) else { return [] }
+        guard PartitionCommand.changesItems(payload) else { return [] }
         var records: [StreamRecord] = []
-        func emit(
+        func appendRecord(
             _ key: ItemKey,
             _ record: ItemRecord,
             _ part: StreamWriteInfo?,
@@ -66,20 +66,20 @@ public struct StreamRecord: Equatable, Sendable {
                     timestamp: record.timestamp,
                     at: part.at,
                     isExpiry: part.isExpiry,
-                    former: try part.former?.item(before: record),
-                    current: record.item
+                    oldImage: try part.former?.reconstructOldItem(from: record),
+                    newImage: record.item
                 )
             )
         }
-        switch try Command(payload) {
-        case .write(let write): try emit(write.key, write.record, write.stream, 0)
+        switch try PartitionCommand(payload) {
+        case .write(let write): try appendRecord(write.key, write.record, write.stream, 0)
         case .transaction(let command):
             for (offset, write) in command.writes.enumerated() {
-                try emit(write.key, write.record, write.stream, offset)
+                try appendRecord(write.key, write.record, write.stream, offset)
             }
         case .remoteBatch(let batch):
             for (offset, winner) in batch.winners.enumerated() {
-                try emit(winner.key, winner.record, winner.stream, offset)
+                try appendRecord(winner.key, winner.record, winner.stream, offset)
             }
         default: break
         }

@@ -16,7 +16,7 @@ public struct StreamShard: Equatable, Sendable {
     /// Rises from shard to shard: consumers list them in this order.
     public let openedAt: WallTime
     /// One or more sub-shards, in key order.
-    public let subShards: [SubShard]
+    public let subShards: [StreamSubShard]
     /// See ``StreamShards/offset``.
     public let offset: UInt64
     /// The log index that opened the shard; its changes follow it.
@@ -28,13 +28,13 @@ public struct StreamShard: Equatable, Sendable {
     public var isFirst: Bool { self.bytesBefore == 0 && self.offset == 0 }
 
     /// Returns a position's sequence number, which increases from parent to child partitions.
-    public func sequence(of position: StreamPosition) -> UInt64 {
+    public func sequenceNumber(of position: StreamPosition) -> UInt64 {
         position.number + StreamPosition(entry: self.offset).number
     }
 
     /// Returns the position of a sequence number; an ancestor's number maps to the start of the
     /// log.
-    public func position(of sequence: UInt64) -> StreamPosition {
+    public func position(ofSequenceNumber sequence: UInt64) -> StreamPosition {
         StreamPosition(number: sequence - min(sequence, StreamPosition(entry: self.offset).number))
     }
 
@@ -42,43 +42,43 @@ public struct StreamShard: Equatable, Sendable {
     let bytesBefore: UInt64
 
     public func encode(into writer: inout ByteWriter) {
-        writer.u64(self.stream.enabledAt.nanoseconds)
-        writer.u8(self.images.rawValue)
-        writer.u64(self.openedAt.nanoseconds)
-        writer.list(self.subShards) { $1.encode(into: &$0) }
-        writer.varint(self.offset)
-        writer.varint(self.start)
-        writer.varint(self.bytesBefore)
-        writer.optional(self.end) { $0.varint($1) }
+        writer.writeU64(self.stream.enabledAt.nanoseconds)
+        writer.writeU8(self.images.rawValue)
+        writer.writeU64(self.openedAt.nanoseconds)
+        writer.writeList(self.subShards) { $1.encode(into: &$0) }
+        writer.writeVarint(self.offset)
+        writer.writeVarint(self.start)
+        writer.writeVarint(self.bytesBefore)
+        writer.writeOptional(self.end) { $0.writeVarint($1) }
         guard self.end != nil else { return }
-        writer.u64(self.closedAt?.nanoseconds ?? 0)
+        writer.writeU64(self.closedAt?.nanoseconds ?? 0)
     }
 
 }
 
 extension StreamShard {
     public init(from reader: inout ByteReader) throws(DecodingError) {
-        self.stream = StreamID(try reader.time())
-        self.images = StreamImages(rawValue: try reader.u8())
-        self.openedAt = try reader.time()
-        let subShards = try reader.list(SubShard.init(from:))
-        guard (1...SubShard.countMax).contains(subShards.count) else {
+        self.stream = StreamID(try reader.readWallTime())
+        self.images = StreamImages(rawValue: try reader.readU8())
+        self.openedAt = try reader.readWallTime()
+        let subShards = try reader.readList(StreamSubShard.init(from:))
+        guard (1...StreamSubShard.countMax).contains(subShards.count) else {
             throw DecodingError(offset: reader.offset)
         }
         self.subShards = subShards
-        self.offset = try reader.varint()
-        self.start = try reader.varint()
-        self.bytesBefore = try reader.varint()
-        self.end = try reader.optionalVarint()
+        self.offset = try reader.readVarint()
+        self.start = try reader.readVarint()
+        self.bytesBefore = try reader.readVarint()
+        self.end = try reader.readOptionalVarint()
         guard self.end != nil else { return }
-        self.closedAt = try reader.time()
+        self.closedAt = try reader.readWallTime()
     }
 
 }
 
 /// A log command that closes the open shard, opens another or trims old ones, in any combination.
 struct StreamCommand: Equatable, Sendable {
-    struct Opening: Equatable, Sendable {
+    struct NewShard: Equatable, Sendable {
         var stream: StreamID
         var images: StreamImages
     }
@@ -87,7 +87,7 @@ struct StreamCommand: Equatable, Sendable {
     /// The catalog version behind this command; older versions are ignored afterwards.
     var catalog: UInt64
     var closes = false
-    var opening: Opening?
+    var opening: NewShard?
     /// Closed shards that start before this index are trimmed.
     var keptFrom: UInt64 = 0
     /// Whether the size limit forces trimming before the retention period ends.
@@ -96,16 +96,16 @@ struct StreamCommand: Equatable, Sendable {
     var seals = false
 
     func encode(into writer: inout ByteWriter) {
-        writer.u64(self.at.nanoseconds)
-        writer.varint(self.catalog)
-        writer.bool(self.closes)
-        writer.optional(self.opening) { writer, opening in
-            writer.u64(opening.stream.enabledAt.nanoseconds)
-            writer.u8(opening.images.rawValue)
+        writer.writeU64(self.at.nanoseconds)
+        writer.writeVarint(self.catalog)
+        writer.writeBool(self.closes)
+        writer.writeOptional(self.opening) { writer, opening in
+            writer.writeU64(opening.stream.enabledAt.nanoseconds)
+            writer.writeU8(opening.images.rawValue)
         }
-        writer.varint(self.keptFrom)
-        writer.bool(self.isEarly)
-        writer.bool(self.seals)
+        writer.writeVarint(self.keptFrom)
+        writer.writeBool(self.isEarly)
+        writer.writeBool(self.seals)
     }
 
 }
@@ -113,18 +113,18 @@ struct StreamCommand: Equatable, Sendable {
 extension StreamCommand {
 
     init(from reader: inout ByteReader) throws(DecodingError) {
-        self.at = try reader.time()
-        self.catalog = try reader.varint()
-        self.closes = try reader.bool()
-        if try reader.bool() {
-            self.opening = Opening(
-                stream: StreamID(try reader.time()),
-                images: StreamImages(rawValue: try reader.u8())
+        self.at = try reader.readWallTime()
+        self.catalog = try reader.readVarint()
+        self.closes = try reader.readBool()
+        if try reader.readBool() {
+            self.opening = NewShard(
+                stream: StreamID(try reader.readWallTime()),
+                images: StreamImages(rawValue: try reader.readU8())
             )
         }
-        self.keptFrom = try reader.varint()
-        self.isEarly = try reader.bool()
-        self.seals = try reader.bool()
+        self.keptFrom = try reader.readVarint()
+        self.isEarly = try reader.readBool()
+        self.seals = try reader.readBool()
     }
 }
 
@@ -172,7 +172,7 @@ public struct StreamShards: Equatable, Sendable {
                     stream: opening.stream,
                     images: opening.images,
                     openedAt: now,
-                    subShards: former?.children(in: .whole, of: nil) ?? [SubShard(keys: .whole)],
+                    subShards: former?.childSubShards(in: .whole, of: nil) ?? [StreamSubShard(keys: .whole)],
                     offset: self.offset,
                     start: index,
                     bytesBefore: bytes
@@ -183,15 +183,15 @@ public struct StreamShards: Equatable, Sendable {
     }
 
     /// Opens a child partition's first shard, for the stream of a parent's shard.
-    mutating func openChild(
+    mutating func openChildShard(
         of parent: StreamShard,
-        _ subShards: [SubShard],
+        subShards: [StreamSubShard],
         at time: WallTime,
-        _ index: UInt64
+        index: UInt64
     ) {
         precondition(self.all.isEmpty, "the inherited shard is a child's first shard")
         var subShards = subShards
-        while subShards.count > SubShard.countMax {
+        while subShards.count > StreamSubShard.countMax {
             let second = subShards.remove(at: 1)
             subShards[0].keys = subShards[0].keys.joined(with: second.keys) ?? subShards[0].keys
         }
@@ -208,11 +208,11 @@ public struct StreamShards: Equatable, Sendable {
     }
 
     func encode(into writer: inout ByteWriter) {
-        writer.varint(self.offset)
-        writer.varint(self.catalog)
-        writer.bool(self.isSealed)
-        writer.optional(self.shortenedAt) { $0.u64($1.nanoseconds) }
-        writer.list(self.all) { $1.encode(into: &$0) }
+        writer.writeVarint(self.offset)
+        writer.writeVarint(self.catalog)
+        writer.writeBool(self.isSealed)
+        writer.writeOptional(self.shortenedAt) { $0.writeU64($1.nanoseconds) }
+        writer.writeList(self.all) { $1.encode(into: &$0) }
     }
 
     init(offset: UInt64 = 0, catalog: UInt64 = 0) {
@@ -221,10 +221,10 @@ public struct StreamShards: Equatable, Sendable {
     }
 
     init(from reader: inout ByteReader) throws(DecodingError) {
-        self.offset = try reader.varint()
-        self.catalog = try reader.varint()
-        self.isSealed = try reader.bool()
-        self.shortenedAt = try reader.bool() ? try reader.time() : nil
-        for _ in 0..<(try reader.count()) { self.all.append(try StreamShard(from: &reader)) }
+        self.offset = try reader.readVarint()
+        self.catalog = try reader.readVarint()
+        self.isSealed = try reader.readBool()
+        self.shortenedAt = try reader.readBool() ? try reader.readWallTime() : nil
+        for _ in 0..<(try reader.readCount()) { self.all.append(try StreamShard(from: &reader)) }
     }
 }

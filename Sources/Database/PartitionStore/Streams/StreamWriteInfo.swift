@@ -38,8 +38,8 @@ struct StreamWriteInfo: Equatable, Sendable {
         var flags = self.event?.rawValue ?? 0
         if self.isExpiry { flags |= Self.expiryFlag }
         if self.former != nil { flags |= Self.formerFlag }
-        writer.u8(flags)
-        writer.u64(self.at.nanoseconds)
+        writer.writeU8(flags)
+        writer.writeU64(self.at.nanoseconds)
         self.former?.encode(into: &writer)
     }
 
@@ -47,10 +47,10 @@ struct StreamWriteInfo: Equatable, Sendable {
 
 extension StreamWriteInfo {
     init(from reader: inout ByteReader) throws(DecodingError) {
-        let flags = try reader.u8()
+        let flags = try reader.readU8()
         self.event = StreamEvent(rawValue: flags & 3)
         self.isExpiry = flags & Self.expiryFlag != 0
-        self.at = try reader.time()
+        self.at = try reader.readWallTime()
         self.former = flags & Self.formerFlag != 0 ? try OldImageDiff(from: &reader) : nil
     }
 }

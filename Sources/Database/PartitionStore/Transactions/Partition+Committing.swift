@@ -2,14 +2,14 @@ public import GlobalReplication
 public import Primitives
 
 /// The data that a transaction's home partition records with the commit decision.
-public struct CommitDetails: Equatable, Sendable {
+public struct TransactionCommitInfo: Equatable, Sendable {
     /// The other partitions that hold intents of the transaction.
     public var others: [PartitionID]
-    public var token: TokenUse?
+    public var token: IdempotencyTokenUse?
     /// For each action of the whole transaction; see ``TokenRecord/readUnits``.
     public var readUnits: [Int]
 
-    public init(others: [PartitionID], token: TokenUse?, readUnits: [Int]) {
+    public init(others: [PartitionID], token: IdempotencyTokenUse?, readUnits: [Int]) {
         self.others = others
         self.token = token
         self.readUnits = readUnits
@@ -44,13 +44,13 @@ extension Partition {
     /// only while it holds the intents. Timestamps, counters and index data are computed now.
     /// `writes` is the number of items that the transaction changes, if known. All parts use
     /// `decidedAt` as their restore time, so that no restore contains half a transaction.
-    public func evaluate(
-        committing id: TransactionID,
+    public func evaluateCommit(
+        of id: TransactionID,
         writes: UInt8?,
-        _ details: CommitDetails?,
+        details: TransactionCommitInfo?,
         decidedAt: WallTime? = nil,
-        _ clocks: inout Clocks,
-        _ store: any Store
+        clocks: inout NodeClocks,
+        store: any Store
     ) throws(StoreError) -> IntentResolution {
         precondition(self.isLeading, "only a leader decides")
         let others = self.bug == .commitOfAnother ? self.pending.intents.transactions.first : nil
@@ -65,13 +65,13 @@ extension Partition {
             changes.command.removedIntents.append(key)
             var timestamp: HybridTimestamp?
             if let change = TransactionItemChange(key, intent) {
-                timestamp = try self.addWrite(
+                timestamp = try self.addTransactionWrite(
                     change,
-                    replacing: try self.latestVersion(key, store).record,
-                    TransactionTag(id, writes: writes ?? intent.transaction.writes),
+                    replacing: try self.latestVersion(of: key, in: store).record,
+                    transaction: TransactionTag(id, writes: writes ?? intent.transaction.writes),
                     to: &changes,
-                    &clocks,
-                    store
+                    clocks: &clocks,
+                    store: store
                 )
             }
             timestamps.append(timestamp)
@@ -87,41 +87,41 @@ extension Partition {
     }
 
     private func addCommitRecord(
-        _ details: CommitDetails,
+        _ details: TransactionCommitInfo,
         on id: TransactionID,
         writes: UInt8?,
         to command: inout TransactionCommand,
-        _ clocks: Clocks
+        _ clocks: NodeClocks
     ) {
         let decision = TransactionDecision(
             isCommitted: true,
             others: details.others,
             writes: writes ?? 0,
-            at: RecordedAt(clocks)
+            at: RecordCreationTime(clocks)
         )
         command.records.append(
-            .init(key: PartitionKeys.decision(self.id, id), value: decision.encoded())
+            .init(key: PartitionStoreKeys.decisionKey(self.id, transaction: id), value: decision.encoded())
         )
         guard let token = details.token else { return }
-        command.records.append(self.tokenWrite(of: token, by: id, readUnits: details.readUnits, clocks))
+        command.records.append(self.makeIdempotencyRecord(of: token, by: id, readUnits: details.readUnits, clocks))
     }
 
     /// Returns a proposal that aborts a transaction and removes its intents.
     ///
     /// When recovering abandoned intents, the home partition records the abort even if it has no
     /// intents yet, so that a late prepare is rejected.
-    public func evaluate(
-        cancelling id: TransactionID,
+    public func evaluateAbort(
+        of id: TransactionID,
         recordsAbort: Bool,
-        _ clocks: Clocks
+        clocks: NodeClocks
     ) -> Proposal? {
         precondition(self.isLeading, "only a leader decides")
         var command = TransactionCommand()
         command.removedIntents = self.pending.intents[id]?.keys ?? []
         if recordsAbort {
-            let decision = TransactionDecision(isCommitted: false, at: RecordedAt(clocks))
+            let decision = TransactionDecision(isCommitted: false, at: RecordCreationTime(clocks))
             command.records.append(
-                .init(key: PartitionKeys.decision(self.id, id), value: decision.encoded())
+                .init(key: PartitionStoreKeys.decisionKey(self.id, transaction: id), value: decision.encoded())
             )
         }
         guard !command.removedIntents.isEmpty || !command.records.isEmpty else { return nil }

@@ -3,12 +3,12 @@ public import GlobalReplication
 public import Primitives
 
 /// The part of a transaction that falls to one partition.
-public struct TransactionShare: Sendable {
+public struct PartitionSubtransaction: Sendable {
     public var transaction: TransactionTag
     /// The partition whose log records the commit or abort.
     public var home: PartitionID
     /// The idempotency token, present only in the home partition's share.
-    public var token: TokenUse?
+    public var token: IdempotencyTokenUse?
     /// Whether the share is the entire transaction, which can then commit in one log entry.
     public var isSinglePartition: Bool
     public var actions: [WriteRequest]
@@ -16,7 +16,7 @@ public struct TransactionShare: Sendable {
     public init(
         _ transaction: TransactionTag,
         home: PartitionID,
-        token: TokenUse?,
+        token: IdempotencyTokenUse?,
         isSinglePartition: Bool,
         actions: [WriteRequest]
     ) {
@@ -29,21 +29,21 @@ public struct TransactionShare: Sendable {
 }
 
 /// The result of evaluating one action of a transaction.
-public enum ActionVerdict: Equatable, Sendable {
+public enum TransactionActionVerdict: Equatable, Sendable {
     case accepted(WriteOutcome)
     case conditionFailed(item: Item?, timestamp: HybridTimestamp?)
     case rejected(WriteError)
 }
 
 /// The leader's decision on a transaction's share.
-public enum PrepareEvaluation: Sendable {
+public enum TransactionPrepareResult: Sendable {
     /// The proposals to append in order; the share is prepared or committed once the last is
     /// applied.
     case proposals([Proposal], [WriteOutcome])
     /// At least one action failed; respond once `dependsOn`, if any, is applied.
-    case rejected([ActionVerdict], dependsOn: UInt64?)
+    case rejected([TransactionActionVerdict], dependsOn: UInt64?)
     /// The token was used before.
-    case tokenUsed(TokenRecord, isRunning: Bool)
+    case tokenUsed(IdempotencyTokenRecord, isRunning: Bool)
     /// The transaction was aborted before this share arrived.
     case cancelled
     /// The transaction exceeds one log entry and must use two-phase commit.
@@ -55,13 +55,13 @@ extension Partition {
     ///
     /// Every action is evaluated, even after one fails. If all succeed, the keys get write intents,
     /// or a single-partition transaction commits directly.
-    public func evaluate(
-        _ share: TransactionShare,
-        _ clocks: inout Clocks,
-        _ store: any Store
-    ) throws(StoreError) -> PrepareEvaluation {
+    public func evaluatePrepare(
+        _ share: PartitionSubtransaction,
+        clocks: inout NodeClocks,
+        store: any Store
+    ) throws(StoreError) -> TransactionPrepareResult {
         if share.home == self.id {
-            if let token = share.token, let record = try self.tokenRecord(for: token.token, store) {
+            if let token = share.token, let record = try self.idempotencyRecord(for: token.token, in: store) {
                 let isRunning = record.readUnits == nil
                 // An aborted transaction leaves its token record but no intents.
                 let counts =
@@ -71,17 +71,17 @@ extension Partition {
                 if counts { return .tokenUsed(record, isRunning: isRunning) }
             }
             // Recovery of another partition's old intents may have aborted the transaction.
-            guard try self.decision(on: share.transaction.id, store) == nil else {
+            guard try self.transactionDecision(for: share.transaction.id, in: store) == nil else {
                 return .cancelled
             }
         }
         var collections: [[UInt8]: UInt64] = [:]
         var planned: [WritePlan] = []
-        var verdicts: [ActionVerdict] = []
+        var verdicts: [TransactionActionVerdict] = []
         var dependsOn: UInt64?
         for action in share.actions {
             do throws(WriteError) {
-                switch try self.planAction(action, of: share, &collections, clocks, store) {
+                switch try self.planTransactionAction(action, of: share, collections: &collections, clocks: clocks, store: store) {
                 case .accepted(let found):
                     if let index = found.dependsOn { dependsOn = max(dependsOn ?? 0, index) }
                     planned.append(found)
@@ -95,7 +95,7 @@ extension Partition {
                 }
             } catch {
                 if case .store(let failure) = error { throw failure }
-                if let index = self.pendingIndex(causing: error, for: action.key) {
+                if let index = self.pendingLogIndex(causing: error, for: action.key) {
                     dependsOn = max(dependsOn ?? 0, index)
                 }
                 verdicts.append(.rejected(error))
@@ -106,22 +106,22 @@ extension Partition {
             return .rejected(verdicts, dependsOn: dependsOn)
         }
         return share.isSinglePartition
-            ? try self.commitOnePhase(share, planned, &clocks, store)
-            : self.prepareIntents(share, planned, clocks)
+            ? try self.commitOnePhase(share, plans: planned, clocks: &clocks, store: store)
+            : self.prepareIntents(for: share, plans: planned, clocks: clocks)
     }
 
     /// Checks one action against the latest state and other transactions' intents.
-    private func planAction(
+    private func planTransactionAction(
         _ action: WriteRequest,
-        of share: TransactionShare,
-        _ collections: inout [[UInt8]: UInt64],
-        _ clocks: Clocks,
-        _ store: any Store
-    ) throws(WriteError) -> PlanResult {
+        of share: PartitionSubtransaction,
+        collections: inout [[UInt8]: UInt64],
+        clocks: NodeClocks,
+        store: any Store
+    ) throws(WriteError) -> WritePlanResult {
         if let intent = self.pending.intents[action.key], intent.transaction.id != share.transaction.id {
             throw .held(by: intent.transaction.id)
         }
-        let result = try self.planWrite(action, store)
+        let result = try self.planWrite(action, store: store)
         guard case .accepted(var planned) = result, planned.changesItem, !action.isCheck else {
             return result
         }
@@ -138,13 +138,13 @@ extension Partition {
             image: planned.new?.item.bytes,
             size: planned.new?.size ?? 0
         )
-        let part = try self.checkedIndexInfo(
-            action.key,
-            planned.replaced,
-            self.recordToStore(record),
-            &planned.outcome,
+        let part = try self.validatedIndexWriteInfo(
+            key: action.key,
+            old: planned.replaced,
+            new: self.omitUnneededTombstone(record),
+            outcome: &planned.outcome,
             pending: collections,
-            store
+            store: store
         )
         if let bytes = part?.collection { collections[action.key.partitionPrefix] = bytes }
         return .accepted(planned)
@@ -152,13 +152,13 @@ extension Partition {
 
     /// Proposes an intent for every key, in as many log entries as needed.
     private func prepareIntents(
-        _ share: TransactionShare,
-        _ planned: [WritePlan],
-        _ clocks: Clocks
-    ) -> PrepareEvaluation {
+        for share: PartitionSubtransaction,
+        plans planned: [WritePlan],
+        clocks: NodeClocks
+    ) -> TransactionPrepareResult {
         precondition(planned.count == share.actions.count, "a share prepares all actions or none")
         var command = TransactionCommand()
-        if let tokenWrite = self.tokenWrite(of: share, readUnits: nil, clocks) { command.records.append(tokenWrite) }
+        if let tokenWrite = self.makeIdempotencyRecord(of: share, readUnits: nil, clocks) { command.records.append(tokenWrite) }
         var proposals: [Proposal] = []
         var bytes = 0
         var total = 0
@@ -181,23 +181,23 @@ extension Partition {
             bytes = 0
         }
         if !command.addedIntents.isEmpty || proposals.isEmpty { proposals.append(command.proposal) }
-        func refused(_ error: WriteError) -> PrepareEvaluation {
+        func rejectAllActions(_ error: WriteError) -> TransactionPrepareResult {
             .rejected(share.actions.map { _ in .rejected(error) }, dependsOn: nil)
         }
-        guard total <= TransactionLimits.shareBytes else { return refused(.shareTooLarge) }
+        guard total <= TransactionLimits.shareBytes else { return rejectAllActions(.shareTooLarge) }
         guard self.pending.intents.bytes + total <= WriteIntents.bytesMax else {
-            return refused(.tooManyIntents)
+            return rejectAllActions(.tooManyIntents)
         }
         return .proposals(proposals, planned.map(\.outcome))
     }
 
     /// Commits a single-partition transaction in one log entry.
     private func commitOnePhase(
-        _ share: TransactionShare,
-        _ planned: [WritePlan],
-        _ clocks: inout Clocks,
-        _ store: any Store
-    ) throws(StoreError) -> PrepareEvaluation {
+        _ share: PartitionSubtransaction,
+        plans planned: [WritePlan],
+        clocks: inout NodeClocks,
+        store: any Store
+    ) throws(StoreError) -> TransactionPrepareResult {
         precondition(share.isSinglePartition, "a one-phase commit involves one partition")
         precondition(planned.count == share.actions.count, "a share commits all actions or none")
         var changes = TransactionCommandBuilder(after: self.pending.totals)
@@ -207,49 +207,49 @@ extension Partition {
         for (action, planned) in zip(share.actions, planned) {
             var outcome = planned.outcome
             if !action.isCheck {
-                outcome.timestamp = try self.addWrite(
+                outcome.timestamp = try self.addTransactionWrite(
                     TransactionItemChange(action.key, planned.new, readVersion: planned.replaced?.version),
                     replacing: planned.replaced,
-                    transaction,
+                    transaction: transaction,
                     to: &changes,
-                    &clocks,
-                    store
+                    clocks: &clocks,
+                    store: store
                 )
             }
             outcomes.append(outcome)
         }
         guard changes.bytes <= TransactionLimits.entryBytes else { return .tooLarge }
         let units = outcomes.map(\.readUnits)
-        if let tokenWrite = self.tokenWrite(of: share, readUnits: units, clocks) {
+        if let tokenWrite = self.makeIdempotencyRecord(of: share, readUnits: units, clocks) {
             changes.command.records.append(tokenWrite)
         }
         return .proposals([changes.takeProposal()], outcomes)
     }
 
-    private func tokenWrite(
-        of share: TransactionShare,
+    private func makeIdempotencyRecord(
+        of share: PartitionSubtransaction,
         readUnits: [Int]?,
-        _ clocks: Clocks
+        _ clocks: NodeClocks
     ) -> TransactionCommand.RecordUpdate? {
         share.token.map {
-            self.tokenWrite(of: $0, by: share.transaction.id, readUnits: readUnits, clocks)
+            self.makeIdempotencyRecord(of: $0, by: share.transaction.id, readUnits: readUnits, clocks)
         }
     }
 
     /// Returns the write that records a token's use.
-    func tokenWrite(
-        of use: TokenUse,
+    func makeIdempotencyRecord(
+        of use: IdempotencyTokenUse,
         by transaction: TransactionID,
         readUnits: [Int]?,
-        _ clocks: Clocks
+        _ clocks: NodeClocks
     ) -> TransactionCommand.RecordUpdate {
-        let record = TokenRecord(
+        let record = IdempotencyTokenRecord(
             fingerprint: use.fingerprint,
             transaction: transaction,
             readUnits: readUnits,
-            at: RecordedAt(clocks)
+            at: RecordCreationTime(clocks)
         )
-        return .init(key: PartitionKeys.token(self.id, use.token), value: record.encoded())
+        return .init(key: PartitionStoreKeys.idempotencyTokenKey(self.id, token: use.token), value: record.encoded())
     }
 }
 

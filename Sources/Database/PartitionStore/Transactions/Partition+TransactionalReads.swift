@@ -17,7 +17,7 @@ public struct TransactionalItemRead: Equatable, Sendable {
     public var image: [UInt8]?
     public var version: ItemVersion
     /// The version's origin, used only on the node that read it and never sent.
-    public var origin: VersionOrigin?
+    public var origin: OriginatingTransaction?
 
     public init(image: [UInt8]?, version: ItemVersion) {
         self.image = image
@@ -44,7 +44,7 @@ extension Partition {
                 observations.append(nil)
                 continue
             }
-            let record = try self.storedRecord(key, store)
+            let record = try self.readStoredRecord(key, from: store)
             bytes += record?.size ?? 0
             guard bytes <= bytesMax else { return nil }
             let version: ItemVersion =
@@ -68,7 +68,7 @@ extension Partition {
     // MARK: Garbage collection
 
     /// Transaction decisions and tokens whose retention has ended.
-    public struct ExpiredRecords: Sendable {
+    public struct ExpiredTransactionRecords: Sendable {
         /// A proposal that deletes the records that can go at once, if any.
         public var proposal: Proposal?
         /// The committed transactions whose intents may remain in other partitions.
@@ -81,24 +81,24 @@ extension Partition {
     public func expiredTransactionRecords(
         after: [UInt8]?,
         recordsMax: Int = 4_096,
-        _ clocks: Clocks,
+        _ clocks: NodeClocks,
         _ store: any Store
-    ) throws(StoreError) -> ExpiredRecords {
-        var found = ExpiredRecords()
+    ) throws(StoreError) -> ExpiredTransactionRecords {
+        var found = ExpiredTransactionRecords()
         var command = TransactionCommand()
         var records = 0
-        let tokens = PartitionKeys.tokens(self.id)
-        let from = after.map { $0 + [0] } ?? PartitionKeys.decisions(self.id)
-        let to = PartitionKeys.end(self.id)
+        let tokens = PartitionStoreKeys.idempotencyTokensPrefix(self.id)
+        let from = after.map { $0 + [0] } ?? PartitionStoreKeys.decisionsPrefix(self.id)
+        let to = PartitionStoreKeys.upperBound(of: self.id)
         try store.forEach(.transaction, from: from, to: to) { (key, value) throws(StoreError) in
             let key = Array(key)
             if key.starts(with: tokens) {
-                let record = try TokenRecord(Array(value))
+                let record = try IdempotencyTokenRecord(Array(value))
                 if record.at.isExpired(clocks) { command.records.append(.init(key: key, value: nil)) }
             } else {
                 let decision = try TransactionDecision(Array(value))
                 // Keep a decision while intents in this partition depend on it.
-                if let id = PartitionKeys.transactionID(inDecisionKey: key[...]), decision.at.isExpired(clocks),
+                if let id = PartitionStoreKeys.transactionID(inDecisionKey: key[...]), decision.at.isExpired(clocks),
                     self.pending.intents[id] == nil
                 {
                     if decision.others.isEmpty {
@@ -119,10 +119,10 @@ extension Partition {
 
     /// Returns a proposal that deletes the decisions of transactions whose intents are all
     /// resolved.
-    public func proposal(deletingDecisions ids: [TransactionID]) -> Proposal {
+    public func makeCleanupProposal(deletingDecisions ids: [TransactionID]) -> Proposal {
         var command = TransactionCommand()
         command.records = ids.filter { self.pending.intents[$0] == nil }
-            .map { .init(key: PartitionKeys.decision(self.id, $0), value: nil) }
+            .map { .init(key: PartitionStoreKeys.decisionKey(self.id, transaction: $0), value: nil) }
         return command.proposal
     }
 }

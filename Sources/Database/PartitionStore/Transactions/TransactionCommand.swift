@@ -28,80 +28,80 @@ struct TransactionCommand: Equatable, Sendable {
     var records: [RecordUpdate] = []
 
     func encode(into writer: inout ByteWriter) {
-        writer.varint(UInt64(self.addedIntents.count))
+        writer.writeVarint(UInt64(self.addedIntents.count))
         for added in self.addedIntents {
-            writer.block(added.key.bytes)
+            writer.writeSizedBytes(added.key.bytes)
             added.intent.encode(into: &writer)
         }
-        writer.varint(UInt64(self.removedIntents.count))
-        for key in self.removedIntents { writer.block(key.bytes) }
-        writer.varint(UInt64(self.writes.count))
-        for write in self.writes { writer.block(write.encoded) }
-        writer.varint(UInt64(self.conflicts.count))
+        writer.writeVarint(UInt64(self.removedIntents.count))
+        for key in self.removedIntents { writer.writeSizedBytes(key.bytes) }
+        writer.writeVarint(UInt64(self.writes.count))
+        for write in self.writes { writer.writeSizedBytes(write.encoded) }
+        writer.writeVarint(UInt64(self.conflicts.count))
         for conflict in self.conflicts { conflict.encode(into: &writer) }
-        writer.varint(UInt64(self.records.count))
+        writer.writeVarint(UInt64(self.records.count))
         for record in self.records {
-            writer.block(record.key)
-            writer.optional(record.value) { $0.block($1) }
+            writer.writeSizedBytes(record.key)
+            writer.writeOptional(record.value) { $0.writeSizedBytes($1) }
         }
     }
 
     init() {}
 
     init(from reader: inout ByteReader) throws(DecodingError) {
-        for _ in 0..<(try reader.count()) {
-            let key = try reader.itemKey()
+        for _ in 0..<(try reader.readCount()) {
+            let key = try reader.readItemKey()
             self.addedIntents.append(KeyedIntent(key: key, intent: try WriteIntent(from: &reader)))
         }
-        for _ in 0..<(try reader.count()) { self.removedIntents.append(try reader.itemKey()) }
-        for _ in 0..<(try reader.count()) {
-            var write = ByteReader(try reader.block())
-            guard let kind = Command.Kind(rawValue: try write.u8()),
+        for _ in 0..<(try reader.readCount()) { self.removedIntents.append(try reader.readItemKey()) }
+        for _ in 0..<(try reader.readCount()) {
+            var write = ByteReader(try reader.readSizedBytes())
+            guard let kind = PartitionCommand.Kind(rawValue: try write.readU8()),
                 [.write, .indexedWrite, .streamedWrite].contains(kind)
             else { throw DecodingError(offset: reader.offset) }
             self.writes.append(try WriteCommand(from: &write, kind))
         }
-        for _ in 0..<(try reader.count()) {
+        for _ in 0..<(try reader.readCount()) {
             self.conflicts.append(try ConflictRecord(from: &reader))
         }
-        for _ in 0..<(try reader.count()) {
-            let key = try reader.block()
-            self.records.append(RecordUpdate(key: key, value: try reader.optionalBlock()))
+        for _ in 0..<(try reader.readCount()) {
+            let key = try reader.readSizedBytes()
+            self.records.append(RecordUpdate(key: key, value: try reader.readOptionalBytes()))
         }
     }
 
     /// The command as a leader appends it.
     var proposal: Proposal {
         Proposal(
-            payload: Command.transaction(self).encoded,
+            payload: PartitionCommand.transaction(self).encoded,
             changes: self.writes.map { .init(key: $0.key, record: $0.isRemoval ? nil : $0.record) },
             totals: self.writes.last?.totals,
             streamedAt: self.writes.last?.stream?.at,
-            collections: self.writes.compactMap { Proposal.CollectionSize($0.key, $0.index) },
+            collections: self.writes.compactMap { Proposal.CollectionSizeUpdate($0.key, $0.index) },
             transaction: self
         )
     }
 }
 
 extension Partition {
-    mutating func apply(
+    mutating func applyTransactionCommand(
         _ command: TransactionCommand,
         at index: UInt64,
         _ store: any Store
     ) throws(StoreError) {
-        for write in command.writes { try self.apply(write, at: index, store) }
-        for conflict in command.conflicts { self.appendConflict(conflict, store) }
+        for write in command.writes { try self.applyWrite(write, at: index, store) }
+        for conflict in command.conflicts { self.appendConflict(conflict, to: store) }
         for key in command.removedIntents {
             guard self.intents[key] != nil else { throw .corrupt("a missing write intent") }
-            store.delete(.transaction, PartitionKeys.intent(self.id, key))
+            store.delete(.transaction, PartitionStoreKeys.intentKey(self.id, item: key))
         }
         for added in command.addedIntents {
             var writer = ByteWriter(reserving: added.intent.size)
             added.intent.encode(into: &writer)
-            store.put(.transaction, PartitionKeys.intent(self.id, added.key), writer.bytes)
+            store.put(.transaction, PartitionStoreKeys.intentKey(self.id, item: added.key), writer.bytes)
         }
         for record in command.records {
-            let isToken = record.key.starts(with: PartitionKeys.tokens(self.id))
+            let isToken = record.key.starts(with: PartitionStoreKeys.idempotencyTokensPrefix(self.id))
             if isToken, self.bug == .tokenForgotten { continue }
             if let value = record.value {
                 store.put(.transaction, record.key, value)
@@ -114,9 +114,9 @@ extension Partition {
 
     /// Loads the partition's write intents from the store.
     mutating func restoreIntents(_ store: any Store) throws(StoreError) {
-        let start = PartitionKeys.intents(self.id)
+        let start = PartitionStoreKeys.intentsPrefix(self.id)
         var found: [(ItemKey, WriteIntent)] = []
-        let end = PartitionKeys.decisions(self.id)
+        let end = PartitionStoreKeys.decisionsPrefix(self.id)
         try store.forEach(.transaction, from: start, to: end) { (key, value) throws(StoreError) in
             var reader = ByteReader(Array(value))
             guard let intent = try? WriteIntent(from: &reader) else {

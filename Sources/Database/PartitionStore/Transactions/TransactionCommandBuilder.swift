@@ -65,7 +65,7 @@ struct TransactionCommandBuilder {
         if let bytes = write.index?.collection {
             self.collections[write.key.partitionPrefix] = bytes
         }
-        self.bytes += WriteCommand.size(write.key, write.record)
+        self.bytes += WriteCommand.changeSize(key: write.key, record: write.record)
         self.bytes += write.index?.former?.bytes.count ?? 0
         self.bytes += write.stream?.former?.size ?? 0
         self.command.writes.append(write)
@@ -93,13 +93,13 @@ extension Partition {
     /// concurrent, so the loser is recorded in the conflict ledger.
     ///
     /// - Returns: the timestamp, or nil if there was nothing to change.
-    func addWrite(
+    func addTransactionWrite(
         _ change: TransactionItemChange,
         replacing old: ItemRecord?,
-        _ transaction: TransactionTag,
+        transaction: TransactionTag,
         to changes: inout TransactionCommandBuilder,
-        _ clocks: inout Clocks,
-        _ store: any Store
+        clocks: inout NodeClocks,
+        store: any Store
     ) throws(StoreError) -> HybridTimestamp? {
         precondition(self.isLeading, "only a leader commits a transaction's writes")
         if change.image == nil, old?.isTombstone ?? true { return nil }
@@ -112,7 +112,7 @@ extension Partition {
         }
         let record = ItemRecord(
             key: change.key,
-            version: change.readVersion?.replaced(by: timestamp) ?? VersionVector(timestamp),
+            version: change.readVersion?.successor(at: timestamp) ?? VersionVector(timestamp),
             image: change.image,
             size: change.size,
             transaction: transaction
@@ -122,26 +122,26 @@ extension Partition {
             let own = ConflictingWrite(record, committedAt: clocks.now)
             let isLost = timestamp <= old.timestamp
             if isLost || isConcurrent {
-                let conflict = self.conflictRecord(
-                    over: change.key,
+                let conflict = self.makeConflictRecord(
+                    for: change.key,
                     loser: isLost ? own : ConflictingWrite(old),
                     winner: isLost ? ConflictingWrite(old) : own,
-                    isConcurrent ? .concurrent : .skewInversion,
-                    clocks
+                    relation: isConcurrent ? .concurrent : .skewInversion,
+                    clocks: clocks
                 )
                 changes.command.conflicts.append(conflict)
             }
             if isLost { return timestamp }
         }
-        let part = try self.indexInfo(
+        let part = try self.makeIndexWriteInfo(
             change.key,
             replacing: old,
-            by: self.recordToStore(record),
+            by: self.omitUnneededTombstone(record),
             pending: changes.collections,
             store
         )
         changes.add(
-            self.writeCommand(change.key, record, replacing: old, part, changes.totals, clocks),
+            self.makeWriteCommand(key: change.key, record: record, replacing: old, indexInfo: part, totals: changes.totals, clocks: clocks),
             replacing: old
         )
         return timestamp

@@ -6,17 +6,17 @@ public import Primitives
 ///
 /// A record expires only if neither clock shows it as recent. The wall clock can be set, and the
 /// monotonic clock resets on reboot and stops during sleep.
-public struct RecordedAt: Equatable, Sendable {
+public struct RecordCreationTime: Equatable, Sendable {
     public var wall: WallTime
     public var instant: Instant
 
-    public init(_ clocks: Clocks) {
+    public init(_ clocks: NodeClocks) {
         self.wall = clocks.unskewed
         self.instant = clocks.now
     }
 
     /// Clients may use a token again after ten minutes.
-    public func isExpired(_ clocks: Clocks) -> Bool {
+    public func isExpired(_ clocks: NodeClocks) -> Bool {
         let retention = TransactionLimits.retention
         let isYoung = clocks.now >= self.instant && clocks.now.since(self.instant) < retention
         let wall = clocks.unskewed.nanoseconds
@@ -24,13 +24,13 @@ public struct RecordedAt: Equatable, Sendable {
     }
 
     func encode(into writer: inout ByteWriter) {
-        writer.u64(self.wall.nanoseconds)
-        writer.u64(self.instant.nanoseconds)
+        writer.writeU64(self.wall.nanoseconds)
+        writer.writeU64(self.instant.nanoseconds)
     }
 
     init(from reader: inout ByteReader) throws(DecodingError) {
-        self.wall = try reader.time()
-        self.instant = Instant(nanoseconds: try reader.u64())
+        self.wall = try reader.readWallTime()
+        self.instant = Instant(nanoseconds: try reader.readU64())
     }
 }
 
@@ -41,15 +41,15 @@ public struct TransactionDecision: Equatable, Sendable {
     public var others: [PartitionID] = []
     /// How many items it changed.
     public var writes: UInt8 = 0
-    public var at: RecordedAt
+    public var at: RecordCreationTime
 
     func encoded() -> [UInt8] {
         var writer = ByteWriter(reserving: 32 + 4 * self.others.count)
-        writer.bool(self.isCommitted)
-        writer.u8(self.writes)
+        writer.writeBool(self.isCommitted)
+        writer.writeU8(self.writes)
         self.at.encode(into: &writer)
-        writer.varint(UInt64(self.others.count))
-        for partition in self.others { writer.varint(partition.number) }
+        writer.writeVarint(UInt64(self.others.count))
+        for partition in self.others { writer.writeVarint(partition.number) }
         return writer.bytes
     }
 
@@ -60,11 +60,11 @@ extension TransactionDecision {
     init(_ bytes: [UInt8]) throws(StoreError) {
         do throws(DecodingError) {
             var reader = ByteReader(bytes)
-            self.isCommitted = try reader.bool()
-            self.writes = try reader.u8()
-            self.at = try RecordedAt(from: &reader)
-            for _ in 0..<(try reader.count()) {
-                self.others.append(try reader.partition())
+            self.isCommitted = try reader.readBool()
+            self.writes = try reader.readU8()
+            self.at = try RecordCreationTime(from: &reader)
+            for _ in 0..<(try reader.readCount()) {
+                self.others.append(try reader.readPartitionID())
             }
         } catch {
             throw .corrupt("the decision about a transaction")
@@ -73,7 +73,7 @@ extension TransactionDecision {
 }
 
 /// A request's idempotency token and the fingerprint of its parameters.
-public struct TokenUse: Equatable, Sendable {
+public struct IdempotencyTokenUse: Equatable, Sendable {
     public var token: [UInt8]
     /// A hash of all parameters.
     public var fingerprint: UInt64
@@ -91,7 +91,7 @@ public struct TokenUse: Equatable, Sendable {
 }
 
 /// The stored record of a used idempotency token.
-public struct TokenRecord: Equatable, Sendable {
+public struct IdempotencyTokenRecord: Equatable, Sendable {
     public var fingerprint: UInt64
     public var transaction: TransactionID
     /// The read units per action that a retry is billed.
@@ -99,13 +99,13 @@ public struct TokenRecord: Equatable, Sendable {
     /// It is nil while the transaction is in flight, and empty in a copy that only records the
     /// token's use.
     public var readUnits: [Int]?
-    public var at: RecordedAt
+    public var at: RecordCreationTime
 
     public init(
         fingerprint: UInt64,
         transaction: TransactionID,
         readUnits: [Int]? = nil,
-        at: RecordedAt
+        at: RecordCreationTime
     ) {
         self.fingerprint = fingerprint
         self.transaction = transaction
@@ -115,12 +115,12 @@ public struct TokenRecord: Equatable, Sendable {
 
     public func encoded() -> [UInt8] {
         var writer = ByteWriter(reserving: 48 + (self.readUnits?.count ?? 0))
-        writer.u64(self.fingerprint)
+        writer.writeU64(self.fingerprint)
         self.transaction.encode(into: &writer)
         self.at.encode(into: &writer)
-        writer.optional(self.readUnits) { writer, units in
-            writer.varint(UInt64(units.count))
-            for unit in units { writer.varint(UInt64(unit)) }
+        writer.writeOptional(self.readUnits) { writer, units in
+            writer.writeVarint(UInt64(units.count))
+            for unit in units { writer.writeVarint(UInt64(unit)) }
         }
         return writer.bytes
     }
@@ -128,13 +128,13 @@ public struct TokenRecord: Equatable, Sendable {
     public init(_ bytes: [UInt8]) throws(StoreError) {
         do throws(DecodingError) {
             var reader = ByteReader(bytes)
-            self.fingerprint = try reader.u64()
+            self.fingerprint = try reader.readU64()
             self.transaction = try TransactionID(from: &reader)
-            self.at = try RecordedAt(from: &reader)
-            guard try reader.bool() else { return }
+            self.at = try RecordCreationTime(from: &reader)
+            guard try reader.readBool() else { return }
             var units: [Int] = []
-            for _ in 0..<(try reader.count()) {
-                units.append(Int(truncatingIfNeeded: try reader.varint() & 0xFFFF_FFFF))
+            for _ in 0..<(try reader.readCount()) {
+                units.append(Int(truncatingIfNeeded: try reader.readVarint() & 0xFFFF_FFFF))
             }
             self.readUnits = units
         } catch {
@@ -144,22 +144,22 @@ public struct TokenRecord: Equatable, Sendable {
 }
 
 /// The keys in ``StoreSpace/transaction``, whose kind is the byte after the partition number.
-extension PartitionKeys {
-    static func intents(_ partition: PartitionID) -> [UInt8] { self.prefix(partition) + [1] }
-    static func decisions(_ partition: PartitionID) -> [UInt8] { self.prefix(partition) + [2] }
-    static func tokens(_ partition: PartitionID) -> [UInt8] { self.prefix(partition) + [3] }
+extension PartitionStoreKeys {
+    static func intentsPrefix(_ partition: PartitionID) -> [UInt8] { self.prefix(partition) + [1] }
+    static func decisionsPrefix(_ partition: PartitionID) -> [UInt8] { self.prefix(partition) + [2] }
+    static func idempotencyTokensPrefix(_ partition: PartitionID) -> [UInt8] { self.prefix(partition) + [3] }
 
-    static func intent(_ partition: PartitionID, _ key: ItemKey) -> [UInt8] {
-        self.intents(partition) + key.bytes
+    static func intentKey(_ partition: PartitionID, item key: ItemKey) -> [UInt8] {
+        self.intentsPrefix(partition) + key.bytes
     }
 
     /// Returns a decision's key, which sorts by the transaction's start time.
-    static func decision(_ partition: PartitionID, _ id: TransactionID) -> [UInt8] {
-        self.decisions(partition) + self.bigEndian(id.time) + self.bigEndian(id.number)
+    static func decisionKey(_ partition: PartitionID, transaction id: TransactionID) -> [UInt8] {
+        self.decisionsPrefix(partition) + self.bigEndianBytes(id.time) + self.bigEndianBytes(id.number)
     }
 
-    static func token(_ partition: PartitionID, _ token: [UInt8]) -> [UInt8] {
-        self.tokens(partition) + token
+    static func idempotencyTokenKey(_ partition: PartitionID, token: [UInt8]) -> [UInt8] {
+        self.idempotencyTokensPrefix(partition) + token
     }
 
     static func transactionID(inDecisionKey decision: ArraySlice<UInt8>) -> TransactionID? {
@@ -175,22 +175,22 @@ extension PartitionKeys {
 extension Partition {
     /// Returns the decision on a transaction whose home is this partition, or nil if it is
     /// undecided.
-    public func decision(
-        on id: TransactionID,
-        _ store: any Store
+    public func transactionDecision(
+        for id: TransactionID,
+        in store: any Store
     ) throws(StoreError) -> TransactionDecision? {
-        guard let bytes = try self.latestTransactionRecord(PartitionKeys.decision(self.id, id), store) else {
+        guard let bytes = try self.latestTransactionRecord(PartitionStoreKeys.decisionKey(self.id, transaction: id), store) else {
             return nil
         }
         return try TransactionDecision(bytes)
     }
 
     /// Returns a token's record, even if its transaction aborted.
-    public func tokenRecord(for token: [UInt8], _ store: any Store) throws(StoreError) -> TokenRecord? {
-        guard let bytes = try self.latestTransactionRecord(PartitionKeys.token(self.id, token), store) else {
+    public func idempotencyRecord(for token: [UInt8], in store: any Store) throws(StoreError) -> IdempotencyTokenRecord? {
+        guard let bytes = try self.latestTransactionRecord(PartitionStoreKeys.idempotencyTokenKey(self.id, token: token), store) else {
             return nil
         }
-        return try TokenRecord(bytes)
+        return try IdempotencyTokenRecord(bytes)
     }
 
     /// The latest value of a record, proposed or stored.

@@ -30,19 +30,19 @@ struct WriteIntent: Equatable, Sendable {
 
     func encode(into writer: inout ByteWriter) {
         self.transaction.encode(into: &writer)
-        writer.varint(self.home.number)
-        writer.u64(self.since.nanoseconds)
-        writer.optional(self.readVersion) { writer, readVersion in
+        writer.writeVarint(self.home.number)
+        writer.writeU64(self.since.nanoseconds)
+        writer.writeOptional(self.readVersion) { writer, readVersion in
             readVersion.timestamp.encode(into: &writer)
-            readVersion.encodeOthers(into: &writer)
+            readVersion.encodeOtherRegions(into: &writer)
         }
         switch self.change {
-        case .none: writer.u8(0)
+        case .none: writer.writeU8(0)
         case .put(let image, let size):
-            writer.u8(1)
-            writer.varint(UInt64(size))
-            writer.block(image)
-        case .delete: writer.u8(2)
+            writer.writeU8(1)
+            writer.writeVarint(UInt64(size))
+            writer.writeSizedBytes(image)
+        case .delete: writer.writeU8(2)
         }
     }
 }
@@ -50,17 +50,17 @@ struct WriteIntent: Equatable, Sendable {
 extension WriteIntent {
     init(from reader: inout ByteReader) throws(DecodingError) {
         self.transaction = try TransactionTag(from: &reader)
-        self.home = try reader.partition()
-        self.since = Instant(nanoseconds: try reader.u64())
-        if try reader.bool() {
+        self.home = try reader.readPartitionID()
+        self.since = Instant(nanoseconds: try reader.readU64())
+        if try reader.readBool() {
             let timestamp = try HybridTimestamp(from: &reader)
             self.readVersion = try VersionVector(timestamp: timestamp, othersFrom: &reader)
         }
-        switch try reader.u8() {
+        switch try reader.readU8() {
         case 0: self.change = .none
         case 1:
-            let size = Int(clamping: try reader.varint())
-            self.change = .put(try reader.block(), size: size)
+            let size = Int(clamping: try reader.readVarint())
+            self.change = .put(try reader.readSizedBytes(), size: size)
         case 2: self.change = .delete
         default: throw DecodingError(offset: reader.offset - 1)
         }

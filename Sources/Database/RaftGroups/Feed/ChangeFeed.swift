@@ -13,26 +13,26 @@ struct ChangeFeed {
     /// One replicator for each other region of the table.
     var regions: [RegionReplicator] = []
     /// One reader for each global index of the table.
-    var indexes: [IndexFeeder] = []
+    var indexes: [GlobalIndexUpdater] = []
     /// The transfer to the children during a split or merge.
-    var transfer: ChildTransfer?
+    var transfer: ChildPartitionTransfer?
     /// The archiver, while the table has an archive.
     var archive: LogArchiver?
     /// The state of the stream's pause, or nil until the leader first checks it.
-    var streamHold: StreamHold?
+    var streamHold: StreamPauseState?
     /// The number of changes that this leader had applied at a disassociation's boundary.
     var boundary: (id: HybridTimestamp, changes: UInt64)?
     /// A cache of recently applied entries, which saves most reads from the store.
-    private(set) var recent = RecentChanges()
+    private(set) var recent = RecentEntryCache()
 
     var hasReaders: Bool {
         !self.regions.isEmpty || !self.indexes.isEmpty || self.transfer != nil || self.archive != nil
     }
-    /// Whether `append` must be called, if only to clear the cache after the last reader closed.
+    /// Whether `cacheEntries` must be called, if only to clear the cache after the last reader closed.
     var needsEntries: Bool { self.hasReaders || self.recent.count > 0 }
 
     /// Closes all readers on loss of leadership; the next leader resumes from the recorded cursors.
-    mutating func close() {
+    mutating func closeReaders() {
         self.regions = []
         self.indexes = []
         self.transfer = nil
@@ -43,10 +43,10 @@ struct ChangeFeed {
     }
 
     /// Caches the entries that are being applied.
-    mutating func append(_ entries: [Entry]) {
+    mutating func cacheEntries(_ entries: [Entry]) {
         guard self.hasReaders else { return self.recent.removeAll() }
         for entry in entries {
-            self.recent.append(RecentEntry(index: entry.index.value, payload: entry.command))
+            self.recent.append(CachedLogEntry(index: entry.index.value, payload: entry.command))
         }
     }
 
@@ -55,14 +55,14 @@ struct ChangeFeed {
     /// Entries come from the cache or the store; those internal to Raft have no payload. Inlined,
     /// because a call would copy the whole feed.
     @inline(__always)
-    func read(
+    func readEntries(
         from index: UInt64,
         through last: LogIndex,
         bytesMax: Int,
-        _ log: StoredLog,
+        _ log: StoredRaftLog,
         _ visit: (UInt64, [UInt8]?) throws(StoreError) -> Bool
     ) throws(StoreError) {
-        try self.recent.read(from: index, through: last, bytesMax: bytesMax, log, visit)
+        try self.recent.readEntries(from: index, through: last, bytesMax: bytesMax, log, visit)
     }
 
     /// Returns whether an index has its backfill and every change up to a log entry.
@@ -71,21 +71,21 @@ struct ChangeFeed {
     }
 
     /// Evicts the entries that every reader has read.
-    mutating func trim() {
+    mutating func trimCache() {
         guard let first = self.recent.first else { return }
         var read = self.regions.reduce(UInt64.max) { min($0, $1.stream.read.index) }
         read = self.indexes.reduce(read) { min($0, $1.read) }
-        read = min(read, self.transfer?.read ?? .max, self.archive?.stored ?? .max)
+        read = min(read, self.transfer?.read ?? .max, self.archive?.archivedThrough ?? .max)
         let isRead = read >= first.index ? read - first.index + 1 : 0
         self.recent.removeFirst(Int(min(UInt64(self.recent.count), isRead)))
-        self.recent.trim()
+        self.recent.trimToLimits()
     }
 
     /// Returns the lowest cursor of any reader, or nil if there is none.
     ///
     /// It uses the recorded cursors, because the next leader resumes there. A region without a
     /// recorded cursor needs the log from the start of its backfill.
-    func retainedFrom(_ partition: Partition, _ regions: [FeedSubscribers.Region], _ lineage: ReplicaLineage) -> UInt64?
+    func lowestReaderCursor(_ partition: Partition, _ regions: [ChangeFeedSubscribers.Region], _ lineage: ReplicaLineage) -> UInt64?
     {
         var lowest = partition.indexes.map(\.cursor).min()
         if let streamed = partition.streamedFrom, partition.bug != .logDroppedBeforeShard {
@@ -101,8 +101,8 @@ struct ChangeFeed {
         }
         for region in regions {
             let index =
-                partition.cursor(to: region.region, since: region.joined)?.index
-                ?? self.regions.first { $0.matches(region) }?.backfill?.start.index
+                partition.replicationCursor(to: region.region, since: region.joined)?.index
+                ?? self.regions.first { $0.isForRegion(region) }?.backfill?.start.index
                 ?? 0
             lowest = min(lowest ?? .max, index)
         }
@@ -121,12 +121,12 @@ struct ChangeFeed {
     }
 }
 
-extension RecentChanges {
-    fileprivate func read(
+extension RecentEntryCache {
+    fileprivate func readEntries(
         from index: UInt64,
         through last: LogIndex,
         bytesMax: Int,
-        _ log: StoredLog,
+        _ log: StoredRaftLog,
         _ visit: (UInt64, [UInt8]?) throws(StoreError) -> Bool
     ) throws(StoreError) {
         if let recent = self.entries(from: index) {

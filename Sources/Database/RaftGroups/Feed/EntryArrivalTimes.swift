@@ -16,16 +16,16 @@ public struct EntryArrivalTimes {
     public var oldest: Instant? { self.samples.first?.at }
 
     /// Records that the log now ends at `last` and is read up to `read`.
-    public mutating func update(read: UInt64, last: UInt64, now: Instant) {
+    public mutating func recordLogProgress(read: UInt64, last: UInt64, now: Instant) {
         self.samples.removeAll { $0.index <= read }
         guard last > self.samples.last?.index ?? read else { return }
-        if self.samples.count == Self.countMax { self.mergeClosest() }
+        if self.samples.count == Self.countMax { self.mergeClosestSamples() }
         precondition(self.samples.count < Self.countMax, "merging leaves space for a sample")
         self.samples.append((last, now))
     }
 
     /// Merges the two adjacent samples that span the least time.
-    private mutating func mergeClosest() {
+    private mutating func mergeClosestSamples() {
         let spans = zip(self.samples, self.samples.dropFirst(2)).map { $1.at.since($0.at) }
         guard let index = spans.indices.min(by: { spans[$0] < spans[$1] }) else { return }
         self.samples[index + 1].at = self.samples[index].at

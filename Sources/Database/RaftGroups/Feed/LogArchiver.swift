@@ -22,35 +22,35 @@ struct LogArchiver {
 
     let id: UInt64
     /// The last log entry in the backup store.
-    var stored: UInt64
+    var archivedThrough: UInt64
     /// The last watermark that this leader has stored.
     var watermark = WallTime(nanoseconds: 0)
     var file: File?
     var inFlight: InFlightBlock?
     /// The index, value and time of the entry that last raised the watermark.
-    var raised: (index: UInt64, to: WallTime, at: Instant)?
+    var lastAdvance: (index: UInt64, to: WallTime, at: Instant)?
     /// The watermark that a caller is waiting for.
-    var requested = WallTime(nanoseconds: 0)
+    var requestedWatermark = WallTime(nanoseconds: 0)
     /// The time at which this leader learned that the table is being deleted.
     var endsAt: WallTime?
     /// The last write error, and the time of the retry.
     var failure: (text: String, retryAt: Instant)?
 
     /// Returns whether to raise the watermark, which happens more often while items change.
-    func isDue(hasChanges: Bool, now: Instant) -> Bool {
-        guard let raised = self.raised else { return true }
-        let interval = hasChanges ? GroupTiming.archiveBusy : GroupTiming.archiveIdle
-        return self.requested > raised.to || now.since(raised.at) >= interval
+    func isWatermarkDue(hasChanges: Bool, now: Instant) -> Bool {
+        guard let raised = self.lastAdvance else { return true }
+        let interval = hasChanges ? RaftGroupTiming.archiveBusy : RaftGroupTiming.archiveIdle
+        return self.requestedWatermark > raised.to || now.since(raised.at) >= interval
     }
 
     /// The file that the next block goes into.
-    func nextFile(of partition: PartitionID, term: UInt64, now: Instant) -> File {
-        if let file = self.file, file.bytes < GroupLimits.archiveFileBytes,
-            now.since(file.begunAt) < GroupTiming.archiveFile
+    func fileForNextBlock(of partition: PartitionID, term: UInt64, now: Instant) -> File {
+        if let file = self.file, file.bytes < RaftGroupLimits.archiveFileBytes,
+            now.since(file.begunAt) < RaftGroupTiming.archiveFile
         {
             return file
         }
-        return File(name: ArchiveFile(partition, after: self.stored, term: term), begunAt: now)
+        return File(name: ArchiveFile(partition, after: self.archivedThrough, term: term), begunAt: now)
     }
 }
 

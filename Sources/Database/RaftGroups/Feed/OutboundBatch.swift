@@ -26,7 +26,7 @@ final class OutboundBatch {
     init(
         _ plan: OutboundStream.BatchPlan,
         after start: ReplicationCursor,
-        _ collector: ChangeCollector,
+        _ collector: OutboundChangeCollector,
         _ batch: ChangeBatch?
     ) {
         precondition(collector.cursor.index >= start.index, "a batch does not end before its start")

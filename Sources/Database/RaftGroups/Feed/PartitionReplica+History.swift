@@ -11,7 +11,7 @@ extension PartitionReplica {
     /// `visit` returns the next entry that it needs, or nil to stop.
     ///
     /// - Returns: whether no applied entry is left.
-    func walkLog(
+    func scanLoggedChanges(
         from first: UInt64,
         budget: inout Int,
         _ visit: (_ entry: UInt64, [LoggedChange]) -> UInt64?
@@ -20,12 +20,12 @@ extension PartitionReplica {
         var (next, isStopped) = (first, false)
         while next <= last.value, !isStopped, budget > 0 {
             let from = next
-            try self.feed.read(from: from, through: last, bytesMax: 64 << 10, self.stored.log) {
+            try self.feed.readEntries(from: from, through: last, bytesMax: 64 << 10, self.stored.log) {
                 (entry, payload) throws(StoreError) in
                 // After a long jump, a new read is cheaper than skipping.
                 guard entry >= next else { return next - entry < 256 }
                 budget -= payload?.count ?? 0
-                let wanted = visit(entry, try LoggedChange.all(in: payload ?? [], at: entry))
+                let wanted = visit(entry, try LoggedChange.decodeAll(in: payload ?? [], at: entry))
                 (next, isStopped) = (wanted ?? entry + 1, wanted == nil)
                 precondition(next > entry, "a log walk only moves forward")
                 return !isStopped && budget > 0
@@ -36,21 +36,21 @@ extension PartitionReplica {
     }
 
     /// Returns the changes of selected items in the last `entriesMax` log entries, oldest first.
-    public func history(
+    public func readItemHistory(
         entriesMax: UInt64,
-        _ turn: Turn,
-        of isSelected: (ItemKey) -> Bool
-    ) throws(StoreError) -> [PastChange] {
+        _ turn: EventLoopContext,
+        where isSelected: (ItemKey) -> Bool
+    ) throws(StoreError) -> [ItemHistoryChange] {
         var last = self.partition.storeCursor.index
         let base = max(self.logBounds.base.index.value, last - min(last, entriesMax))
         var chunks: [[LoggedChange]] = []
-        var (count, budget) = (UInt64(256), GroupLimits.historyBytes)
+        var (count, budget) = (UInt64(256), RaftGroupLimits.historyBytes)
         // The log is read forward in chunks, and the chunks from the newest back.
         while last > base, budget > 0 {
             let entries = self.stored.log.entries(
                 LogIndex(last - min(count, last - base) + 1),
                 through: LogIndex(last),
-                bytesMax: GroupLimits.batchBytes
+                bytesMax: RaftGroupLimits.batchBytes
             )
             if let failure = self.stored.log.failure { throw failure }
             guard let entries else { break }
@@ -61,12 +61,12 @@ extension PartitionReplica {
             var changes: [LoggedChange] = []
             for entry in entries where entry.kind == .command {
                 budget -= entry.payload.count
-                changes += try LoggedChange.all(in: entry.payload, at: entry.index.value)
+                changes += try LoggedChange.decodeAll(in: entry.payload, at: entry.index.value)
                     .filter { isSelected($0.key) }
             }
             chunks.append(changes)
             last -= UInt64(entries.count)
         }
-        return PastChange.all(of: Array(chunks.reversed().joined()), turn.replaced)
+        return ItemHistoryChange.reconstruct(from: Array(chunks.reversed().joined()), replaced: turn.replacedVersions)
     }
 }

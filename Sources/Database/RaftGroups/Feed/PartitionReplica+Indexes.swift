@@ -10,66 +10,66 @@ extension PartitionReplica {
     // MARK: Readers
 
     /// Starts and stops index maintenance on the leader to match the catalog.
-    public func reconcileIndexReaders(_ turn: inout Turn) {
+    public func reconcileIndexReaders(_ turn: inout EventLoopContext) {
         guard self.isReadyLeader else { return }
         let partition = self.partition
-        let wanted = self.readers.indexes
+        let wanted = self.subscribers.indexes
         guard !self.isFullyConsumed else { return self.feed.indexes = [] }
         guard !wanted.isEmpty || !partition.indexes.isEmpty else { return }
         for index in partition.indexes {
             if wanted.contains(where: { $0.id == index.id }) {
                 if !self.feed.indexes.contains(where: { $0.id == index.id }) {
                     let applied = self.raft.appliedIndex.value
-                    self.feed.indexes.append(IndexFeeder(index, applied: applied, now: turn.now))
-                    turn.schedule.markDirty(self)
+                    self.feed.indexes.append(GlobalIndexUpdater(index, applied: applied, now: turn.now))
+                    turn.scheduler.markDirty(self)
                 }
-            } else if partition.maintainsIndex(index.id), self.readers.version >= index.id.version {
+            } else if partition.maintainsIndex(index.id), self.subscribers.version >= index.id.version {
                 // The catalog is new enough to prove that the index was deleted.
                 self.feed.indexes.removeAll { $0.id == index.id }
-                _ = try? self.propose(partition.proposal(droppingIndex: index.id), &turn)
+                _ = try? self.propose(partition.makeDropIndexProposal(index.id), &turn)
             }
         }
         self.applyIndexPauses(&turn)
         for index in wanted where !index.isLeaving && !partition.maintainsIndex(index.id) {
-            let proposal = partition.proposal(
-                starting: index.id,
-                index.definition,
+            let proposal = partition.makeStartIndexProposal(
+                index.id,
+                definition: index.definition,
                 isAdded: index.isAdded
             )
             guard (try? self.propose(proposal, &turn)) != nil else { return }
         }
     }
 
-    private func feederSlot(of index: TableID) -> Int? {
+    private func findIndexUpdater(for index: TableID) -> Int? {
         self.feed.indexes.firstIndex { $0.id == index }
     }
 
     // MARK: Sending
 
-    /// Returns the indexes for which to call `feedIndex` and then `recordIndexCursor`.
-    public func indexesToFeed(_ turn: inout Turn) -> [TableID] {
+    /// Returns the indexes for which to call `sendIndexUpdates` and then `recordIndexCursor`.
+    public func indexesToUpdate(_ turn: inout EventLoopContext) -> [TableID] {
         guard !self.partition.indexes.isEmpty, self.raft.isLeader, self.isReadyLeader else {
             return []
         }
-        func isOpen(_ partition: inout Partition) -> Bool {
+        func hasAllIndexUpdaters(_ partition: inout Partition) -> Bool {
             partition.allIndexesHaveStreams { id in self.feed.indexes.contains { $0.id == id } }
         }
-        if !isOpen(&self.partition) { self.reconcileIndexReaders(&turn) }
+        if !hasAllIndexUpdaters(&self.partition) { self.reconcileIndexReaders(&turn) }
         return self.feed.indexes.map(\.id)
     }
 
     /// Sends an index its next batch, or resends the parts that found no leader.
-    public func feedIndex(_ id: TableID, _ map: PartitionMap, _ turn: inout Turn) {
-        guard let slot = self.feederSlot(of: id) else { return }
+    public func sendIndexUpdates(_ id: TableID, _ map: PartitionMap, _ turn: inout EventLoopContext) {
+        guard let slot = self.findIndexUpdater(for: id) else { return }
         // Changes of an item must not overtake those that an ancestor still has.
         guard !self.lineage.awaitsIndexes || turn.settings.bug == .heirOvertakesIndex else {
             return self.recordUnreadEntries(slot, now: turn.now)
         }
         if let flight = self.feed.indexes[slot].inFlight,
-            flight.parts.contains(where: { $0.state == .stalled && !map.serves($0.partition) })
+            flight.parts.contains(where: { $0.state == .stalled && !map.isServing($0.partition) })
         {
             // The index was repartitioned, so rebuild the batch as a new leader would.
-            turn.indexWindow.release(flight.sequence)
+            turn.indexLimiter.releaseBatch(flight.sequence)
             self.feed.indexes[slot].inFlight = nil
         }
         if self.feed.indexes[slot].inFlight == nil {
@@ -85,23 +85,23 @@ extension PartitionReplica {
             flight.parts.contains(where: { $0.state == .stalled })
         else { return }
         // Retry on the next tick.
-        turn.schedule.flushLater(self)
+        turn.scheduler.flushLater(self)
         guard flight.retryAt <= turn.now,
             flight.isAdmitted
-                || turn.indexWindow.admits(flight.sequence, bytes: flight.bytes, now: turn.now)
+                || turn.indexLimiter.tryAdmitBatch(flight.sequence, bytes: flight.bytes, now: turn.now)
         else { return }
         self.feed.indexes[slot].inFlight!.isAdmitted = true
         self.feed.indexes[slot].inFlight!.retryAt = turn.now + flight.retryDelay
         self.feed.indexes[slot].inFlight!.retryDelay =
-            min(2 * flight.retryDelay, GroupTiming.indexRetryMax)
+            min(2 * flight.retryDelay, RaftGroupTiming.indexRetryMax)
         for (number, part) in flight.parts.enumerated() where part.state == .stalled {
-            let origin = FeedPartID(
+            let origin = FeedBatchPartID(
                 source: self.id,
                 index: id,
                 sequence: flight.sequence,
                 part: number
             )
-            turn.emit(.feed(origin, .index(part.batch), part.partition, self))
+            turn.emitOutput(.feed(origin, .index(part.batch), part.partition, self))
         }
     }
 
@@ -109,60 +109,60 @@ extension PartitionReplica {
         let read = self.feed.indexes[slot].inFlight?.upTo ?? self.feed.indexes[slot].read
         guard self.feed.indexes[slot].phase == .following else { return }
         self.feed.indexes[slot].unread
-            .update(read: read, last: self.raft.appliedIndex.value, now: now)
+            .recordLogProgress(read: read, last: self.raft.appliedIndex.value, now: now)
     }
 
-    func setIndexPartState(_ state: FeedPartState, of origin: FeedPartID, _ index: TableID) {
-        guard let slot = self.feederSlot(of: index),
+    func setIndexDeliveryState(_ state: FeedDeliveryState, of origin: FeedBatchPartID, index: TableID) {
+        guard let slot = self.findIndexUpdater(for: index),
             let flight = self.feed.indexes[slot].inFlight, flight.sequence == origin.sequence,
             flight.parts.indices.contains(origin.part)
         else { return }
         self.feed.indexes[slot].inFlight!.parts[origin.part].state = state
     }
 
-    func finishIndexPart(_ origin: FeedPartID, of index: TableID, isApplied isIn: Bool, _ turn: inout Turn) {
-        guard let slot = self.feederSlot(of: index),
+    func handleIndexUpdateResult(_ origin: FeedBatchPartID, of index: TableID, isApplied isIn: Bool, _ turn: inout EventLoopContext) {
+        guard let slot = self.findIndexUpdater(for: index),
             self.feed.indexes[slot].inFlight?.sequence == origin.sequence
         else { return }
-        self.setIndexPartState(isIn ? .done : .stalled, of: origin, index)
+        self.setIndexDeliveryState(isIn ? .done : .stalled, of: origin, index: index)
         if self.feed.indexes[slot].inFlight!.parts.allSatisfy({ $0.state == .done }) {
             self.completeIndexBatch(slot, &turn)
         }
-        turn.schedule.markDirty(self)
+        turn.scheduler.markDirty(self)
     }
 
     // MARK: Reading
 
     /// Reads an index's next batch, if there is one.
-    private func prepareIndexBatch(_ slot: Int, _ map: PartitionMap, _ turn: inout Turn) throws(StoreError) {
+    private func prepareIndexBatch(_ slot: Int, _ map: PartitionMap, _ turn: inout EventLoopContext) throws(StoreError) {
         let reader = self.feed.indexes[slot]
         let partition = self.partition
         switch reader.phase {
         case .following: try self.prepareIndexChanges(slot, map, &turn)
         case .backfilling(let after):
             guard partition.storeCursor.index >= reader.start else { return }
-            let part = try partition.indexBackfill(
+            let part = try partition.readIndexBackfillChunk(
                 reader.definition,
                 after: after,
-                bytesMax: GroupLimits.batchBytes,
+                bytesMax: RaftGroupLimits.batchBytes,
                 recordsMax: turn.settings.indexBackfillRecords,
                 turn.store
             )
             self.startIndexBatch(slot, part.changes, .backfill, next: part.next, map, &turn)
         case .closing:
-            let extent = IndexBatch.Extent.changes(upTo: reader.start)
+            let extent = IndexUpdateBatch.LogCoverage.changes(upTo: reader.start)
             let range = partition.range
             let parts = (map.partitions(of: reader.id) ?? []).map { partition in
-                IndexFeeder.InFlightBatch.Part(
+                GlobalIndexUpdater.InFlightBatch.PartitionBatch(
                     partition: partition.id,
-                    batch: IndexBatch(source: self.id, range: range, extent: extent, changes: [])
+                    batch: IndexUpdateBatch(source: self.id, range: range, extent: extent, changes: [])
                 )
             }
             self.startIndexBatch(slot, parts, upTo: reader.start, next: nil, &turn)
         case .closed:
             let skips = turn.settings.bug == .indexBackfillSkips
             let read = skips ? partition.storeCursor.index : reader.start
-            let proposal = partition.proposal(movingIndex: reader.id, to: read)
+            let proposal = partition.makeIndexCursorProposal(for: reader.id, upTo: read)
             guard (try? self.propose(proposal, &turn)) != nil else { return }
             precondition(reader.inFlight == nil, "a backfill ends with no batch in flight")
             self.feed.indexes[slot].phase = .following
@@ -175,7 +175,7 @@ extension PartitionReplica {
     private func prepareIndexChanges(
         _ slot: Int,
         _ map: PartitionMap,
-        _ turn: inout Turn
+        _ turn: inout EventLoopContext
     ) throws(StoreError) {
         precondition(
             self.feed.indexes[slot].phase == .following,
@@ -184,69 +184,69 @@ extension PartitionReplica {
         let applied = self.raft.appliedIndex
         let read = self.feed.indexes[slot].read
         guard read < applied.value, self.feed.indexes[slot].blockedAt != read + 1 else { return }
-        var collector = IndexCollector(
+        var collector = IndexChangeCollector(
             self.feed.indexes[slot].definition,
             self.partition.descriptor.schema,
             after: read,
-            bytesMax: GroupLimits.batchBytes
+            bytesMax: RaftGroupLimits.batchBytes
         )
         collector.bug = turn.settings.bug
         collector.receivedAt = self.feed.indexes[slot].unread.oldest ?? turn.now
         var blockedAt: UInt64?
-        try self.feed.read(
+        try self.feed.readEntries(
             from: read + 1,
             through: applied,
-            bytesMax: GroupLimits.batchBytes,
+            bytesMax: RaftGroupLimits.batchBytes,
             self.stored.log
         ) { (index, payload) throws(StoreError) in
-            if self.feed.indexes[slot].isPaused, try self.isHeld(payload, at: index, slot) {
+            if self.feed.indexes[slot].isPaused, try self.isBlockedByIndexPause(payload, at: index, slot: slot) {
                 blockedAt = index
                 return false
             }
-            try collector.collect(payload, at: index)
+            try collector.collectLogEntry(payload, at: index)
             return !collector.isFull
         }
-        precondition(collector.read <= applied.value, "an index receives only applied entries")
+        precondition(collector.lastReadIndex <= applied.value, "an index receives only applied entries")
         precondition(
-            blockedAt == nil || blockedAt == collector.read + 1,
+            blockedAt == nil || blockedAt == collector.lastReadIndex + 1,
             "a paused index stops right before the held entry"
         )
         self.feed.indexes[slot].blockedAt = blockedAt
-        guard collector.read > read else { return }
+        guard collector.lastReadIndex > read else { return }
         let changes = collector.changes
         guard !changes.isEmpty else {
-            self.feed.indexes[slot].read = collector.read
-            if collector.read < applied.value { turn.schedule.flushLater(self) }
+            self.feed.indexes[slot].read = collector.lastReadIndex
+            if collector.lastReadIndex < applied.value { turn.scheduler.flushLater(self) }
             return
         }
-        self.startIndexBatch(slot, changes, .changes(upTo: collector.read), next: nil, map, &turn)
+        self.startIndexBatch(slot, changes, .changes(upTo: collector.lastReadIndex), next: nil, map, &turn)
         self.feed.indexes[slot].inFlight?.committedAt = collector.committedAt
     }
 
     /// Whether a paused index must wait before an entry.
-    private func isHeld(_ payload: [UInt8]?, at entry: UInt64, _ slot: Int) throws(StoreError)
+    private func isBlockedByIndexPause(_ payload: [UInt8]?, at entry: UInt64, slot: Int) throws(StoreError)
         -> Bool
     {
         precondition(self.feed.indexes[slot].isPaused, "only a paused index holds entries")
         guard let payload, entry > self.feed.indexes[slot].released else { return false }
-        return try LoggedChange.all(in: payload, at: entry)
-            .contains { $0.affects(self.feed.indexes[slot].definition) }
+        return try LoggedChange.decodeAll(in: payload, at: entry)
+            .contains { $0.affectsIndex(self.feed.indexes[slot].definition) }
     }
 
     /// Splits changes by index partition and makes them the batch in flight.
     private func startIndexBatch(
         _ slot: Int,
         _ changes: [IndexChange],
-        _ extent: IndexBatch.Extent,
+        _ extent: IndexUpdateBatch.LogCoverage,
         next: ItemKey?,
         _ map: PartitionMap,
-        _ turn: inout Turn
+        _ turn: inout EventLoopContext
     ) {
         precondition(
             (extent == .backfill) == (self.feed.indexes[slot].phase != .following),
             "the kind of a batch matches the phase of its index"
         )
-        var parts: [IndexFeeder.InFlightBatch.Part] = []
+        var parts: [GlobalIndexUpdater.InFlightBatch.PartitionBatch] = []
         let (index, range) = (self.feed.indexes[slot].id, self.partition.range)
         for change in changes {
             guard let partition = map.partition(of: index, holding: change.key) else {
@@ -255,7 +255,7 @@ extension PartitionReplica {
             if let known = parts.firstIndex(where: { $0.partition == partition.id }) {
                 parts[known].batch.changes.append(change)
             } else {
-                let batch = IndexBatch(
+                let batch = IndexUpdateBatch(
                     source: self.id,
                     range: range,
                     extent: extent,
@@ -271,10 +271,10 @@ extension PartitionReplica {
 
     private func startIndexBatch(
         _ slot: Int,
-        _ parts: [IndexFeeder.InFlightBatch.Part],
+        _ parts: [GlobalIndexUpdater.InFlightBatch.PartitionBatch],
         upTo: UInt64,
         next: ItemKey?,
-        _ turn: inout Turn
+        _ turn: inout EventLoopContext
     ) {
         precondition(self.feed.indexes[slot].inFlight == nil, "an index has one batch in flight")
         precondition(self.feed.indexes[slot].phase != .closed, "a closed backfill sends nothing")
@@ -289,14 +289,14 @@ extension PartitionReplica {
         // This backfill batch has no entries. Read the next one on the next tick, to bound the work
         // per turn.
         self.completeIndexBatch(slot, &turn)
-        turn.schedule.flushLater(self)
+        turn.scheduler.flushLater(self)
     }
 
     /// Advances an index's cursor or phase after all parts of its batch were applied.
-    private func completeIndexBatch(_ slot: Int, _ turn: inout Turn) {
+    private func completeIndexBatch(_ slot: Int, _ turn: inout EventLoopContext) {
         guard let flight = self.feed.indexes[slot].inFlight else { return }
         self.feed.indexes[slot].inFlight = nil
-        turn.indexWindow.release(flight.sequence)
+        turn.indexLimiter.releaseBatch(flight.sequence)
         switch self.feed.indexes[slot].phase {
         case .backfilling:
             precondition(flight.upTo == 0, "a backfill batch covers no log entries")
@@ -309,15 +309,15 @@ extension PartitionReplica {
             self.feed.indexes[slot].read = flight.upTo
             self.feed.indexes[slot].unrecorded += 1
             let id = self.feed.indexes[slot].id
-            turn.indexLag.recordApplied(id, flight.committedAt, now: turn.now)
+            turn.indexLag.recordApplied(to: id, committedAt: flight.committedAt, now: turn.now)
         }
     }
 
     /// Proposes an index's cursor, from which the log is retained.
-    public func recordIndexCursor(_ id: TableID, isUrgent: Bool = false, _ turn: inout Turn) {
-        guard let slot = self.feederSlot(of: id) else { return }
+    public func recordIndexCursor(_ id: TableID, isUrgent: Bool = false, _ turn: inout EventLoopContext) {
+        guard let slot = self.findIndexUpdater(for: id) else { return }
         let reader = self.feed.indexes[slot]
-        let isOld = isUrgent || turn.now.since(reader.recordedAt) >= GroupTiming.indexRecord
+        let isOld = isUrgent || turn.now.since(reader.recordedAt) >= RaftGroupTiming.indexRecord
         let isFar =
             reader.read - min(reader.recorded, reader.read) >= turn.settings.logRetained / 4
         guard reader.phase == .following, reader.read > reader.recorded,
@@ -327,7 +327,7 @@ extension PartitionReplica {
         if turn.settings.bug == .indexRecordedEarly, let flight = reader.inFlight {
             reached = flight.upTo
         }
-        let proposal = self.partition.proposal(movingIndex: id, to: reached)
+        let proposal = self.partition.makeIndexCursorProposal(for: id, upTo: reached)
         guard (try? self.propose(proposal, &turn)) != nil else { return }
         self.feed.indexes[slot].recorded = reader.read
         self.feed.indexes[slot].recordedAt = turn.now
@@ -335,14 +335,14 @@ extension PartitionReplica {
     }
 
     /// Evicts the cached entries that every reader has read.
-    public func trimFeed() { self.feed.trim() }
+    public func trimChangeFeedCache() { self.feed.trimCache() }
 
     /// Schedules a flush if any index has pending work.
-    public func tickIndexes(_ turn: inout Turn) {
+    public func scheduleIndexUpdates(_ turn: inout EventLoopContext) {
         guard !self.feed.indexes.isEmpty else { return }
         let applied = self.raft.appliedIndex.value
-        if self.feed.indexes.contains(where: { $0.isBusy(applied: applied) }) {
-            turn.schedule.markDirty(self)
+        if self.feed.indexes.contains(where: { $0.hasPendingWork(applied: applied) }) {
+            turn.scheduler.markDirty(self)
         }
     }
 
@@ -350,21 +350,21 @@ extension PartitionReplica {
 
     /// Returns whether the indexes contain the items that a new table replica loaded into this
     /// partition.
-    public func hasIndexed(_ indexes: [TableID]) -> Bool {
+    public func hasIndexedInitialLoad(_ indexes: [TableID]) -> Bool {
         let goal = self.backfilledAt ?? self.raft.appliedIndex.value
         self.backfilledAt = goal
-        return indexes.allSatisfy { self.feed.hasIndexed($0, through: goal) || self.isPaused($0) }
+        return indexes.allSatisfy { self.feed.hasIndexed($0, through: goal) || self.isIndexPaused($0) }
     }
 
     /// Whether an index has its backfill, and the writes that were applied during the backfill.
-    public func hasCaughtUp(_ index: TableID) -> Bool {
-        guard let slot = self.feederSlot(of: index) else { return false }
+    public func isIndexCaughtUp(_ index: TableID) -> Bool {
+        guard let slot = self.findIndexUpdater(for: index) else { return false }
         return self.feed.hasIndexed(index, through: self.feed.indexes[slot].catchUpTarget)
-            || self.isPaused(index)
+            || self.isIndexPaused(index)
     }
 
     /// Whether an index has its backfill and is paused, so that nothing may wait for it.
-    private func isPaused(_ index: TableID) -> Bool {
+    private func isIndexPaused(_ index: TableID) -> Bool {
         self.feed.indexes.contains { $0.id == index && $0.isPaused && $0.phase == .following }
     }
 
@@ -375,7 +375,7 @@ extension PartitionReplica {
     public func indexesContain(entry: UInt64) -> Bool {
         guard !self.isFullyConsumed else { return true }
         return self.partition.indexes.allSatisfy { index in
-            guard let slot = self.feederSlot(of: index.id) else {
+            guard let slot = self.findIndexUpdater(for: index.id) else {
                 return !index.isBackfilled || index.cursor >= entry
             }
             return self.feed.indexes[slot].phase != .following
@@ -419,7 +419,7 @@ extension PartitionReplica {
     ///
     /// An index becomes active once its leaders have the backfill. A lagging replica must not serve
     /// reads, because it would omit items that have always existed.
-    public func checkBackfill(isExpected: Bool) -> Bool {
+    public func checkBackfillApplied(isExpected: Bool) -> Bool {
         self.holdsBackfill = !isExpected || self.partition.hasBackfill
         return self.holdsBackfill
     }

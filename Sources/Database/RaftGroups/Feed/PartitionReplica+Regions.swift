@@ -9,27 +9,27 @@ extension PartitionReplica {
     // MARK: Readers
 
     /// Applies the catalog's new list of readers, and opens them if this replica leads.
-    public func updateReaders(_ readers: FeedSubscribers, _ turn: inout Turn) {
-        self.readers = readers
+    public func updateSubscribers(_ readers: ChangeFeedSubscribers, _ turn: inout EventLoopContext) {
+        self.subscribers = readers
         self.partition.descriptor.isGlobal = readers.isGlobal
         guard self.raft.isLeader else { return }
-        self.openReaders(&turn)
+        self.openChangeFeedReaders(&turn)
     }
 
     /// Sets the readers of a new replica without opening them.
-    public func setInitialReaders(_ readers: FeedSubscribers) { self.readers = readers }
+    public func setInitialSubscribers(_ readers: ChangeFeedSubscribers) { self.subscribers = readers }
 
     /// The regions that must receive the partition's changes.
     ///
     /// A closed parent must not send its items to a region that joined later, because its children
     /// may have deleted some without leaving tombstones.
-    var destinationRegions: [FeedSubscribers.Region] {
+    var destinationRegions: [ChangeFeedSubscribers.Region] {
         switch self.partition.stage {
-        case .open: return self.readers.regions
+        case .open: return self.subscribers.regions
         case .inheriting: return []
         case .closed:
             let owed = self.isFullyConsumed ? [] : self.partition.transfer?.regions ?? []
-            return self.readers.regions.filter { owed.contains(.init($0.region, since: $0.joined)) }
+            return self.subscribers.regions.filter { owed.contains(.init($0.region, since: $0.joined)) }
         }
     }
 
@@ -37,22 +37,22 @@ extension PartitionReplica {
     ///
     /// The leader must first apply its predecessors' entries, because the log may be compacted up
     /// to the last cursor that they recorded.
-    func openRegionReaders(_ turn: inout Turn) {
+    func startRegionReplicators(_ turn: inout EventLoopContext) {
         guard self.partition.isLeading, self.partition.descriptor.entriesOf == nil else { return }
         let wanted = self.destinationRegions
-        self.feed.regions.removeAll { reader in !wanted.contains { reader.matches($0) } }
-        for region in wanted where !self.feed.regions.contains(where: { $0.matches(region) }) {
-            self.feed.regions.append(self.makeReader(for: region, &turn))
+        self.feed.regions.removeAll { reader in !wanted.contains { reader.isForRegion($0) } }
+        for region in wanted where !self.feed.regions.contains(where: { $0.isForRegion(region) }) {
+            self.feed.regions.append(self.makeReplicator(for: region, &turn))
         }
         for index in self.feed.regions.indices { self.applyKeyPauses(index, turn) }
         self.removeUnusedCursors(&turn)
-        turn.schedule.markDirty(self)
+        turn.scheduler.markDirty(self)
     }
 
-    private func makeReader(for region: FeedSubscribers.Region, _ turn: inout Turn) -> RegionReplicator {
+    private func makeReplicator(for region: ChangeFeedSubscribers.Region, _ turn: inout EventLoopContext) -> RegionReplicator {
         precondition(self.partition.isLeading, "only a leader replicates to other regions")
         let partition = self.partition
-        let known = partition.cursor(to: region.region, since: region.joined)
+        let known = partition.replicationCursor(to: region.region, since: region.joined)
         // Entries applied in this turn are not visible in the store yet, so the stream sends them
         // instead of the backfill.
         let start = known ?? partition.storeCursor
@@ -66,8 +66,8 @@ extension PartitionReplica {
         if known == nil {
             // Every region sends the writes of regions that have left, since no origin remains to
             // do so.
-            reader.backfill = Backfill(
-                besides: region.needsFullBackfill ? [] : self.readers.regions.map(\.membership),
+            reader.backfill = RegionBackfill(
+                besides: region.needsFullBackfill ? [] : self.subscribers.regions.map(\.membership),
                 start: start,
                 firstChunk: turn.random.next() >> 1
             )
@@ -76,12 +76,12 @@ extension PartitionReplica {
             // Use now as an upper bound on the oldest commit time, then refine it from the log.
             reader.backlog.recordCommit(partition.totals, at: turn.now)
             if let first = self.firstChange(after: start) {
-                reader.backlog.recordEarlierCommit(ordinal: first.ordinal, committedAt: first.committedAt)
+                reader.backlog.correctOldestCommitTime(ordinal: first.ordinal, committedAt: first.committedAt)
             }
         }
-        reader.stream.isPaused = turn.peers.isPaused(self.readers.table, to: region.region)
+        reader.stream.isPaused = turn.peers.isReplicationPaused(of: self.subscribers.table, to: region.region)
         reader.stream.bug = turn.settings.bug
-        self.restoreEarlyChanges(&reader)
+        self.restoreOutOfOrderChanges(&reader)
         return reader
     }
 
@@ -96,7 +96,7 @@ extension PartitionReplica {
             )
             guard let entries, let last = entries.last else { return nil }
             for entry in entries where entry.kind == .command {
-                if let found = try? CommittedChange.all(in: entry.payload).first {
+                if let found = try? CommittedChange.decodeAll(in: entry.payload).first {
                     return found.change
                 }
             }
@@ -106,55 +106,55 @@ extension PartitionReplica {
     }
 
     /// Removes the cursors of regions that left the table, so that the log can be compacted.
-    private func removeUnusedCursors(_ turn: inout Turn) {
+    private func removeUnusedCursors(_ turn: inout EventLoopContext) {
         guard self.isReadyLeader else { return }
         for cursor in self.partition.outbound where !cursor.isRemoved {
             let isNeeded = self.feed.regions.contains {
-                $0.matches(cursor.destination, cursor.joined)
+                $0.isForRegion(cursor.destination, joined: cursor.joined)
             }
             guard !isNeeded else { continue }
             // If the proposal fails because leadership was lost, the next leader repeats it.
-            let proposal = self.partition.proposal(recording: .removed(cursor.destination))
+            let proposal = self.partition.makeCursorProposal(.forRemovedRegion(cursor.destination))
             _ = try? self.propose(proposal, &turn)
-            let reader = ReservedReader.region(cursor.destination)
-            if self.partition.readers[reader] != nil { _ = self.proposeReservedCheckpoint(reader, at: nil, &turn) }
+            let reader = PauseCheckpointID.forRegion(cursor.destination)
+            if self.partition.readers[reader] != nil { _ = self.proposePauseCheckpoint(reader, at: nil, &turn) }
         }
     }
 
     // MARK: Sending
 
     /// Sends pending changes to each region, as far as its window allows.
-    public func replicateToRegions(_ turn: inout Turn) {
+    public func replicateToRegions(_ turn: inout EventLoopContext) {
         guard self.isReadyLeader else { return }
         let applied = self.raft.appliedIndex.value
         var shared: OutboundBatch?
         for index in self.feed.regions.indices {
-            if self.feed.regions[index].poll(applied: applied, now: turn.now) {
+            if self.feed.regions[index].mayHaveChangesToSend(applied: applied, now: turn.now) {
                 if self.feed.regions[index].backfill != nil { self.sendBackfill(index, &turn) }
-                self.sendChanges(index, &shared, &turn)
-                if self.feed.regions[index].early.isActive { self.sendEarlyChanges(index, &turn) }
+                self.sendChanges(toRegionAt: index, reusing: &shared, &turn)
+                if self.feed.regions[index].early.isActive { self.sendOutOfOrderChanges(index, &turn) }
             }
             let now = turn.now
             guard self.feed.regions[index].updateProgress(&turn.regionWindow, now: now) else { continue }
-            self.recordCursor(index, &turn)
+            self.recordReplicationCursor(index, &turn)
             if self.feed.regions[index].early.isUnrecorded,
-                turn.now.since(self.feed.regions[index].early.recordedAt) >= GroupTiming.earlyRecord
+                turn.now.since(self.feed.regions[index].early.recordedAt) >= RaftGroupTiming.earlyRecord
             {
-                self.recordEarlyChanges(index, &turn)
+                self.recordOutOfOrderChanges(index, &turn)
             }
         }
-        self.feed.trim()
+        self.feed.trimCache()
     }
 
     /// Sends a region the entries after its cursor; `shared` is a batch that regions may reuse.
-    private func sendChanges(_ index: Int, _ shared: inout OutboundBatch?, _ turn: inout Turn) {
+    private func sendChanges(toRegionAt index: Int, reusing shared: inout OutboundBatch?, _ turn: inout EventLoopContext) {
         guard self.feed.regions[index].backfill == nil else { return }
         if self.feed.regions[index].stream.rewindIfTimedOut(now: turn.now) { self.rotateDestinationNode(index, &turn) }
         let applied = self.raft.appliedIndex
-        var verdict: ((RemoteChange) -> ChangeCollector.Verdict)?
+        var verdict: ((RemoteChange) -> OutboundChangeCollector.SendDecision)?
         if self.feed.regions[index].early.isActive {
             guard !self.feed.regions[index].isBlocked else { return }
-            verdict = { self.feed.regions[index].verdict(on: $0, self.partition.descriptor.schema) }
+            verdict = { self.feed.regions[index].sendDecision(for: $0, schema: self.partition.descriptor.schema) }
         }
         while self.feed.regions[index].stream.read.index < applied.value,
             let plan = self.feed.regions[index].stream.batchToSend(
@@ -163,49 +163,49 @@ extension PartitionReplica {
                 ignoresPause: verdict != nil
             )
         {
-            guard let node = self.destinationNode(for: index, &turn), self.hasWindowSpace(index, &turn) else {
+            guard let node = self.chooseDestinationNode(for: index, &turn), self.hasSendWindowSpace(index, &turn) else {
                 return
             }
-            let pace = self.pace(to: self.feed.regions[index].region, turn)
+            let pace = self.replicationDelayPolicy(to: self.feed.regions[index].region, turn)
             let isShareable = verdict == nil && pace == nil && self.feed.recent.hasEntries(from: plan.from)
             let start = self.feed.regions[index].stream.read
             let batch: OutboundBatch
             if isShareable, let shared, shared.plan == plan, shared.start == start {
                 batch = shared
             } else {
-                guard let read = self.readBatch(plan, after: start, pace, verdict, &turn) else { return }
+                guard let read = self.readReplicationBatch(plan, after: start, pace, verdict, &turn) else { return }
                 batch = read
                 if isShareable { shared = read }
             }
             if batch.isBlocked { self.feed.regions[index].early.blockedAt = batch.cursor.index + 1 }
-            guard self.send(batch, index, to: node, &turn), !batch.isBlocked else { return }
+            guard self.sendReplicationBatch(batch, regionIndex: index, to: node, &turn), !batch.isBlocked else { return }
         }
     }
 
     /// Reads and encodes the planned changes; returns nil and fails the turn if the log is corrupt.
-    private func readBatch(
+    private func readReplicationBatch(
         _ plan: OutboundStream.BatchPlan,
         after start: ReplicationCursor,
-        _ pace: ChangeCollector.DelayPolicy?,
-        _ verdict: ((RemoteChange) -> ChangeCollector.Verdict)?,
-        _ turn: inout Turn
+        _ pace: OutboundChangeCollector.DelayPolicy?,
+        _ verdict: ((RemoteChange) -> OutboundChangeCollector.SendDecision)?,
+        _ turn: inout EventLoopContext
     ) -> OutboundBatch? {
-        var collector = ChangeCollector(after: start, bytesMax: plan.bytesMax, pace: pace)
+        var collector = OutboundChangeCollector(after: start, bytesMax: plan.bytesMax, pace: pace)
         do throws(StoreError) {
-            try self.feed.read(
+            try self.feed.readEntries(
                 from: plan.from,
                 through: self.raft.appliedIndex,
                 bytesMax: plan.bytesMax,
                 self.stored.log
             ) { (index, payload) throws(StoreError) in
-                try collector.collect(payload, at: index, verdict: verdict)
+                try collector.collectLogEntry(payload, at: index, verdict: verdict)
                 return !collector.isDone
             }
         } catch {
             turn.failure = error
             return nil
         }
-        var batch = collector.batch(
+        var batch = collector.makeBatch(
             source: turn.settings.region,
             epoch: self.id,
             range: self.partition.range
@@ -215,16 +215,16 @@ extension PartitionReplica {
     }
 
     /// Returns whether the node's shared window has space for another batch.
-    func hasWindowSpace(_ index: Int, _ turn: inout Turn) -> Bool {
-        if turn.regionWindow.admits(&self.feed.regions[index]) { return true }
+    func hasSendWindowSpace(_ index: Int, _ turn: inout EventLoopContext) -> Bool {
+        if turn.regionWindow.hasSpace(for: &self.feed.regions[index]) { return true }
         if turn.settings.bug == .windowNotShared { return true }
         // A reader with a batch in flight is woken by the response instead.
-        if self.feed.regions[index].windowBytes == 0 { turn.schedule.flushLater(self) }
+        if self.feed.regions[index].windowBytes == 0 { turn.scheduler.flushLater(self) }
         return false
     }
 
     /// Sends a batch, and returns whether the next one may follow immediately.
-    private func send(_ batch: OutboundBatch, _ index: Int, to node: NodeID, _ turn: inout Turn)
+    private func sendReplicationBatch(_ batch: OutboundBatch, regionIndex index: Int, to node: NodeID, _ turn: inout EventLoopContext)
         -> Bool
     {
         precondition(self.feed.regions[index].backfill == nil, "changes follow the backfill")
@@ -232,7 +232,7 @@ extension PartitionReplica {
             batch.start.index == self.feed.regions[index].stream.read.index,
             "a batch starts at the read cursor of its stream"
         )
-        if let instant = batch.heldUntil { self.feed.regions[index].stream.hold(until: instant) }
+        if let instant = batch.heldUntil { self.feed.regions[index].stream.delaySending(until: instant) }
         guard batch.cursor.index >= batch.plan.from else {
             if batch.heldUntil != nil || batch.isBlocked { return false }
             if batch.plan.from <= self.logBounds.base.index.value,
@@ -245,53 +245,53 @@ extension PartitionReplica {
             return false
         }
         guard var encoded = batch.encoded else {
-            self.feed.regions[index].stream.skip(upTo: batch.cursor.index)
+            self.feed.regions[index].stream.skipEntries(upTo: batch.cursor.index)
             return true
         }
         if let (ordinal, committedAt) = batch.oldest {
-            self.feed.regions[index].backlog.recordEarlierCommit(ordinal: ordinal, committedAt: committedAt)
+            self.feed.regions[index].backlog.correctOldestCommitTime(ordinal: ordinal, committedAt: committedAt)
         }
-        if self.feed.regions[index].stream.takeSkip() { encoded = batch.withoutChanges }
-        let isNeeded = self.feed.regions[index].stream.willSend(
+        if self.feed.regions[index].stream.consumeInjectedDrop() { encoded = batch.withoutChanges }
+        let isNeeded = self.feed.regions[index].stream.trackOutgoingBatch(
             upTo: batch.cursor,
             bytes: batch.bytes,
             now: turn.now
         )
-        if isNeeded { self.ship(encoded, self.partition.range, index, to: node, chunk: 0, &turn) }
+        if isNeeded { self.emitEncodedBatch(encoded, range: self.partition.range, regionIndex: index, to: node, chunk: 0, &turn) }
         return true
     }
 
-    func ship(
+    func emitChangeBatch(
         _ batch: ChangeBatch,
-        _ index: Int,
+        regionIndex index: Int,
         to node: NodeID,
         chunk: UInt64,
-        _ turn: inout Turn
+        _ turn: inout EventLoopContext
     ) {
-        self.ship(batch.encoded, batch.range, index, to: node, chunk: chunk, &turn)
+        self.emitEncodedBatch(batch.encoded, range: batch.range, regionIndex: index, to: node, chunk: chunk, &turn)
     }
 
-    private func ship(
+    private func emitEncodedBatch(
         _ batch: [UInt8],
-        _ range: KeyRange,
-        _ index: Int,
+        range: KeyRange,
+        regionIndex index: Int,
         to node: NodeID,
         chunk: UInt64,
-        _ turn: inout Turn
+        _ turn: inout EventLoopContext
     ) {
         let joined = self.feed.regions[index].joined
-        let shipment = ReplicationSend(
+        let message = OutgoingReplicationBatch(
             joined: joined,
             range: range,
             node: node,
             chunk: chunk,
             batch: batch
         )
-        turn.emit(.replicate(shipment, self))
+        turn.emitOutput(.replicate(message, self))
     }
 
     /// Returns the last known leader in a reader's region, or else any connected node there.
-    func destinationNode(for index: Int, _ turn: inout Turn) -> NodeID? {
+    func chooseDestinationNode(for index: Int, _ turn: inout EventLoopContext) -> NodeID? {
         if let leader = self.feed.regions[index].leader, turn.peers.isConnected(to: leader) {
             return leader
         }
@@ -302,30 +302,30 @@ extension PartitionReplica {
     }
 
     /// Switches to the region's next node after a timeout, in case the leader changed or failed.
-    func rotateDestinationNode(_ index: Int, _ turn: inout Turn) {
+    func rotateDestinationNode(_ index: Int, _ turn: inout EventLoopContext) {
         let (region, silent) = (self.feed.regions[index].region, self.feed.regions[index].leader)
         self.feed.regions[index].leader = silent.flatMap {
             turn.peers.nextConnectedNode(in: region, after: $0)
         }
     }
 
-    func recordCursor(_ index: Int, isUrgent: Bool = false, _ turn: inout Turn) {
+    func recordReplicationCursor(_ index: Int, isUrgent: Bool = false, _ turn: inout EventLoopContext) {
         guard self.feed.regions[index].backfill == nil,
             self.feed.regions[index].stream.acknowledged.index
                 > self.feed.regions[index].stream.recorded.index,
-            let cursor = self.feed.regions[index].stream.cursorToRecord(
+            let cursor = self.feed.regions[index].stream.cursorToPersist(
                 now: turn.now,
                 isUrgent: isUrgent
             )
         else { return }
-        let record = self.feed.regions[index].cursorRecord(cursor)
-        let proposal = self.partition.proposal(recording: record)
+        let record = self.feed.regions[index].makeCursorRecord(cursor)
+        let proposal = self.partition.makeCursorProposal(record)
         guard (try? self.propose(proposal, &turn)) != nil else { return }
         self.feed.regions[index].stream.didProposeCursor(cursor, now: turn.now)
-        turn.schedule.markDirty(self)
+        turn.scheduler.markDirty(self)
     }
 
-    func pace(to region: RegionID, _ turn: Turn) -> ChangeCollector.DelayPolicy? {
+    func replicationDelayPolicy(to region: RegionID, _ turn: EventLoopContext) -> OutboundChangeCollector.DelayPolicy? {
         guard !turn.settings.replicationDelay.isNone else { return nil }
         let link = self.id.number << 8 | UInt64(region.rank)
         return .init(turn.settings.replicationDelay, link: link, now: turn.now)
@@ -342,10 +342,10 @@ extension PartitionReplica {
         outcome: ReplicationOutcome,
         keys: KeyRange,
         leader: NodeID,
-        _ turn: inout Turn
+        _ turn: inout EventLoopContext
     ) {
         guard self.raft.isLeader,
-            let index = self.feed.regions.firstIndex(where: { $0.matches(region, joined) })
+            let index = self.feed.regions.firstIndex(where: { $0.isForRegion(region, joined: joined) })
         else { return }
         let range = self.partition.range
         // Always use the first partition's leader, so that batches take one route and stay in
@@ -357,7 +357,7 @@ extension PartitionReplica {
         case .notAccepted:
             self.feed.regions[index].stream.handleReceiverUnavailable()
             self.feed.regions[index].backfill?.capBackoff(now: turn.now)
-            self.feed.regions[index].early.retry(by: turn.now + GroupTiming.backfillRetry)
+            self.feed.regions[index].early.scheduleResend(by: turn.now + RaftGroupTiming.backfillRetry)
         case .applied(let ordinal):
             let have = self.feed.regions[index].recordAcknowledgement(ordinal, for: keys, of: range)
             self.feed.regions[index].stream.acknowledge(upTo: have)
@@ -367,36 +367,36 @@ extension PartitionReplica {
                 self.restartWithBackfill(index, &turn)
             }
         case .appliedChunk(let chunk):
-            self.feed.regions[index].early.acknowledge(chunk, for: keys, of: range)
-            guard self.feed.regions[index].backfill?.acknowledge(chunk, for: keys, of: range) == true
+            self.feed.regions[index].early.acknowledgeBatch(chunk, for: keys, of: range)
+            guard self.feed.regions[index].backfill?.acknowledgeChunk(chunk, for: keys, of: range) == true
             else { break }
             self.advanceBackfill(index, &turn)
         case .changeCount(let query, let partition, let changes):
             self.horizon?.recordResponse(to: query, from: self.feed.regions[index], partition: partition, keys: keys, changes: changes)
         }
-        turn.schedule.markDirty(self)
+        turn.scheduler.markDirty(self)
     }
 
     /// Starts a full backfill, for example after the region lost changes that it had acknowledged.
-    private func restartWithBackfill(_ index: Int, _ turn: inout Turn) {
+    private func restartWithBackfill(_ index: Int, _ turn: inout EventLoopContext) {
         precondition(self.raft.isLeader, "only a leader starts a backfill")
         let start = self.partition.storeCursor
         self.feed.regions[index].stream.restart(from: start)
-        self.feed.regions[index].receipts = KeyRangeProgress()
-        let early = exchange(&self.feed.regions[index].early, with: EarlyChanges())
+        self.feed.regions[index].remoteProgress = KeyRangeProgress()
+        let early = exchange(&self.feed.regions[index].early, with: OutOfOrderChanges())
         self.feed.regions[index].early.isUnrecorded = early.isUnrecorded || !early.delivered.isEmpty
         self.applyKeyPauses(index, turn)
-        self.feed.regions[index].backfill = Backfill(
+        self.feed.regions[index].backfill = RegionBackfill(
             besides: [],
             start: start,
             firstChunk: turn.random.next() >> 1
         )
-        turn.schedule.markDirty(self)
+        turn.scheduler.markDirty(self)
     }
 
     // MARK: Backfill
 
-    private func sendBackfill(_ index: Int, _ turn: inout Turn) {
+    private func sendBackfill(_ index: Int, _ turn: inout EventLoopContext) {
         guard var backfill = self.feed.regions[index].backfill,
             !self.feed.regions[index].stream.isPaused,
             backfill.inFlight == nil || backfill.retryAt <= turn.now
@@ -409,42 +409,42 @@ extension PartitionReplica {
             return
         }
         if backfill.inFlight == nil {
-            guard self.hasWindowSpace(index, &turn) else { return }
+            guard self.hasSendWindowSpace(index, &turn) else { return }
             do throws(StoreError) {
-                backfill.inFlight = try self.nextChunk(of: backfill, turn)
+                backfill.inFlight = try self.readBackfillChunk(of: backfill, turn)
             } catch {
                 turn.failure = error
                 return
             }
-            backfill.timeout = GroupTiming.backfillRetry
+            backfill.timeout = RaftGroupTiming.backfillRetry
         } else if backfill.retryAt > .zero {
             self.rotateDestinationNode(index, &turn)
-            backfill.timeout = min(2 * backfill.timeout, GroupTiming.backfillRetryMax)
+            backfill.timeout = min(2 * backfill.timeout, RaftGroupTiming.backfillRetryMax)
         }
-        guard let chunk = backfill.inFlight, let node = self.destinationNode(for: index, &turn) else { return }
+        guard let chunk = backfill.inFlight, let node = self.chooseDestinationNode(for: index, &turn) else { return }
         backfill.retryAt = turn.now + backfill.timeout
         self.feed.regions[index].backfill = backfill
-        self.ship(chunk.batch, index, to: node, chunk: backfill.chunk, &turn)
+        self.emitChangeBatch(chunk.batch, regionIndex: index, to: node, chunk: backfill.chunk, &turn)
     }
 
-    private func nextChunk(
-        of backfill: Backfill,
-        _ turn: Turn
-    ) throws(StoreError) -> Backfill.Chunk {
+    private func readBackfillChunk(
+        of backfill: RegionBackfill,
+        _ turn: EventLoopContext
+    ) throws(StoreError) -> RegionBackfill.Chunk {
         precondition(backfill.inFlight == nil, "one backfill chunk is in flight at a time")
         precondition(
             self.partition.keepsTombstonesCommitted,
             "deletions leave tombstones before a backfill reads items"
         )
-        let read = try self.partition.backfillChunk(
+        let read = try self.partition.readBackfillChunk(
             after: backfill.after,
-            bytesMax: GroupLimits.batchBytes,
-            besides: backfill.others,
-            turn.store
+            bytesMax: RaftGroupLimits.batchBytes,
+            excluding: backfill.excludedRegions,
+            store: turn.store
         )
-        let extent: ChangeBatch.Extent =
+        let extent: ChangeBatch.SequenceCoverage =
             read.next == nil ? .backfilled(upTo: backfill.start.totals.changes) : .backfill
-        return Backfill.Chunk(
+        return RegionBackfill.Chunk(
             batch: ChangeBatch(
                 source: turn.settings.region,
                 epoch: self.id.number,
@@ -457,7 +457,7 @@ extension PartitionReplica {
         )
     }
 
-    private func advanceBackfill(_ index: Int, _ turn: inout Turn) {
+    private func advanceBackfill(_ index: Int, _ turn: inout EventLoopContext) {
         guard var backfill = self.feed.regions[index].backfill,
             let sent = backfill.inFlight
         else { return }
@@ -469,8 +469,8 @@ extension PartitionReplica {
             return
         }
         // Record the cursor, so that a new leader resumes here and the replica can become active.
-        let record = self.feed.regions[index].cursorRecord(backfill.start)
-        let proposal = self.partition.proposal(recording: record)
+        let record = self.feed.regions[index].makeCursorRecord(backfill.start)
+        let proposal = self.partition.makeCursorProposal(record)
         guard (try? self.propose(proposal, &turn)) != nil else { return }
         self.feed.regions[index].backfill = nil
         self.feed.regions[index].stream.restart(from: backfill.start)
@@ -479,44 +479,44 @@ extension PartitionReplica {
     // MARK: Time and links
 
     /// Schedules retransmission after a connection to a region was reopened or lost.
-    public func handleLinkReset(to region: RegionID, _ turn: inout Turn) {
+    public func handleLinkReset(to region: RegionID, _ turn: inout EventLoopContext) {
         for index in self.feed.regions.indices where self.feed.regions[index].region == region {
             self.feed.regions[index].stream.handleLinkReset()
             self.feed.regions[index].backfill?.retryAt = .zero
-            self.feed.regions[index].early.retry(by: .zero)
-            turn.schedule.markDirty(self)
+            self.feed.regions[index].early.scheduleResend(by: .zero)
+            turn.scheduler.markDirty(self)
         }
     }
 
     /// Returns whether `node` is the current replication target in its region.
-    public func replicates(to node: NodeID) -> Bool { self.feed.regions.contains { $0.leader == node } }
+    public func isReplicating(to node: NodeID) -> Bool { self.feed.regions.contains { $0.leader == node } }
 
     /// Pauses or resumes replication to each region; the log retains the unsent changes.
-    public func applyReplicationPauses(_ turn: inout Turn) {
+    public func applyReplicationPauses(_ turn: inout EventLoopContext) {
         guard !self.feed.regions.isEmpty else { return }
         for index in self.feed.regions.indices {
             let region = self.feed.regions[index].region
-            let isPaused = turn.peers.isPaused(self.readers.table, to: region)
+            let isPaused = turn.peers.isReplicationPaused(of: self.subscribers.table, to: region)
             self.feed.regions[index].stream.isPaused = isPaused
             self.applyKeyPauses(index, turn)
         }
-        turn.schedule.markDirty(self)
+        turn.scheduler.markDirty(self)
     }
 
     /// Resumes the streams whose replication delay has elapsed.
-    public func releaseDelayedChanges(_ turn: inout Turn) {
+    public func releaseDelayedChanges(_ turn: inout EventLoopContext) {
         for index in self.feed.regions.indices
-        where self.feed.regions[index].stream.releaseHoldIfDue(now: turn.now) {
-            turn.schedule.markDirty(self)
+        where self.feed.regions[index].stream.resumeSendingIfDue(now: turn.now) {
+            turn.scheduler.markDirty(self)
         }
     }
 
     /// Schedules a flush if any region has unsent or unacknowledged changes.
-    func tickRegions(_ turn: inout Turn) {
+    func scheduleReplication(_ turn: inout EventLoopContext) {
         guard !self.feed.regions.isEmpty else { return }
         let applied = self.raft.appliedIndex.value
         if self.feed.regions.contains(where: { $0.hasPendingWork(applied: applied, now: turn.now) }) {
-            turn.schedule.markDirty(self)
+            turn.scheduler.markDirty(self)
         }
     }
 
@@ -536,13 +536,13 @@ extension PartitionReplica {
 
     /// Returns whether a new region's backfill is complete and recorded.
     public func hasBackfilled(_ region: RegionID, joined: HybridTimestamp) -> Bool {
-        self.feed.regions.contains { $0.matches(region, joined) && $0.backfill == nil }
-            && self.partition.cursor(to: region, since: joined) != nil
+        self.feed.regions.contains { $0.isForRegion(region, joined: joined) && $0.backfill == nil }
+            && self.partition.replicationCursor(to: region, since: joined) != nil
     }
 
     /// Returns the token up to which a region has acknowledged the backfill; nil on a follower.
-    public func backfillPosition(to region: RegionID, _ joined: HybridTimestamp) -> UInt64? {
-        guard self.isReadyLeader, let reader = self.feed.regions.first(where: { $0.matches(region, joined) })
+    public func backfillPosition(to region: RegionID, joined: HybridTimestamp) -> UInt64? {
+        guard self.isReadyLeader, let reader = self.feed.regions.first(where: { $0.isForRegion(region, joined: joined) })
         else { return nil }
         guard let backfill = reader.backfill else { return .max }
         return backfill.after?.token ?? 0
@@ -559,7 +559,7 @@ extension PartitionReplica {
             guard isOwed else { return true }
         }
         return self.feed.regions.contains {
-            $0.matches(region, joined) && $0.backfill == nil
+            $0.isForRegion(region, joined: joined) && $0.backfill == nil
                 && $0.stream.acknowledged.totals == self.partition.totals
         }
     }

@@ -26,19 +26,19 @@ extension PartitionReplica {
     /// Opens and closes shards to match the catalog, and rolls over those that are full or old.
     ///
     /// `rolls` forces a rollover of the shard that started at that log index.
-    func reconcileShards(rolls: UInt64? = nil, _ turn: inout Turn) {
+    func reconcileShards(rolls: UInt64? = nil, _ turn: inout EventLoopContext) {
         guard self.isReadyLeader, self.partition.descriptor.entriesOf == nil else { return }
         self.applyStreamPause(&turn)
-        var limits = turn.settings.shards
+        var limits = turn.settings.shardLimits
         // Records that a pause hides must not expire.
         if self.feed.streamHold?.position != nil {
             (limits.keptFor, limits.bytesMax) = (.max, .max)
         }
         let partition = self.partition
-        let proposal = partition.streamProposal(
-            self.readers.stream,
-            catalog: self.readers.version,
-            seals: self.readers.isSealed,
+        let proposal = partition.makeShardProposal(
+            self.subscribers.stream,
+            catalog: self.subscribers.version,
+            seals: self.subscribers.isSealed,
             rolls: rolls,
             limits,
             turn.clocks
@@ -48,13 +48,13 @@ extension PartitionReplica {
     }
 
     /// Returns the records of all shards for checks, or nil while a snapshot is being installed.
-    public func streamedRecords() throws(StreamReadError) -> [StreamRecord]? {
+    public func readAllStreamRecords() throws(StreamReadError) -> [StreamRecord]? {
         guard !self.isInstalling else { return nil }
         var records: [StreamRecord] = []
         for shard in self.shards {
             var position: StreamPosition? = StreamPosition(entry: shard.start)
             while let from = position {
-                let page = try self.page(
+                let page = try self.readStreamPage(
                     ofShard: shard.start,
                     from: from,
                     recordsMax: 1_000,
@@ -78,26 +78,26 @@ extension PartitionReplica {
     /// too.
     public var hasDesiredStream: Bool {
         guard let open = self.partition.streams.open else { return false }
-        return self.readers.stream == .init(open.stream, open.images)
+        return self.subscribers.stream == .init(open.stream, open.images)
     }
 
     /// Whether the table is deleted, according to the local catalog or the partition's log.
     public var isSealed: Bool {
         // Every write checks this. Passing the partition `inout` avoids copying it.
-        func read(_ partition: inout Partition) -> Bool { partition.streams.isSealed }
-        return self.readers.isSealed || read(&self.partition)
+        func readIsSealed(_ partition: inout Partition) -> Bool { partition.streams.isSealed }
+        return self.subscribers.isSealed || readIsSealed(&self.partition)
     }
 
     /// Whether the local catalog shows the table as deleted but the log, and perhaps the leader,
     /// does not.
     public var awaitsSeal: Bool {
-        self.readers.isSealed && !self.partition.streams.isSealed
+        self.subscribers.isSealed && !self.partition.streams.isSealed
     }
 
     /// Handles a follower's report that the table is deleted.
     ///
     /// Waiting requests fail, because they may be meant for a new table of the same name.
-    public func markTableDeleted(_ turn: inout Turn) {
+    public func markTableDeleted(_ turn: inout EventLoopContext) {
         self.isTableDeleted = true
         self.failWaiters(&turn)
     }
@@ -105,39 +105,39 @@ extension PartitionReplica {
     // MARK: Reader checkpoints
 
     /// Returns a reader's replicated checkpoint, or nil for a new reader.
-    public func checkpoint(of reader: UInt64) -> ReaderCheckpoint? { self.partition.readers[reader] }
+    public func readerCheckpoint(for reader: UInt64) -> StreamReaderCheckpoint? { self.partition.readers[reader] }
 
     /// Proposes a reader's checkpoint, or returns false if the caller must retry.
-    public func proposeCheckpoint(_ checkpoint: ReaderCheckpoint, _ turn: inout Turn) -> Bool {
+    public func proposeCheckpoint(_ checkpoint: StreamReaderCheckpoint, _ turn: inout EventLoopContext) -> Bool {
         guard self.isReadyLeader else { return false }
-        return (try? self.propose(self.partition.proposal(moving: checkpoint), &turn)) != nil
+        return (try? self.propose(self.partition.makeCheckpointProposal(checkpoint), &turn)) != nil
     }
 
     /// Removes the checkpoints of readers that the catalog no longer lists.
-    private func removeUnusedCheckpoints(_ partition: Partition, _ turn: inout Turn) {
+    private func removeUnusedCheckpoints(_ partition: Partition, _ turn: inout EventLoopContext) {
         precondition(self.isReadyLeader, "only a ready leader removes checkpoints")
         for checkpoint in partition.readers.all
-        where checkpoint.catalog <= self.readers.version
-            && !self.readers.triggers.contains(checkpoint.reader)
+        where checkpoint.catalog <= self.subscribers.version
+            && !self.subscribers.triggers.contains(checkpoint.reader)
         {
-            _ = try? self.propose(partition.proposal(removingReader: checkpoint.reader), &turn)
+            _ = try? self.propose(partition.makeRemoveReaderProposal(checkpoint.reader), &turn)
         }
     }
 
-    /// Reads records from `position` on, in the shard that starts at log index `start`.
+    /// Reads records from `findStreamPosition` on, in the shard that starts at log index `start`.
     ///
     /// Only entries visible in the store are returned, because those applied in this turn may still
     /// be lost. The page ends after `logBytesMax` bytes of log, even if they hold no changes, and
     /// before the first record that a pause hides.
-    public func page(
+    public func readStreamPage(
         ofShard start: UInt64,
         from position: StreamPosition,
         recordsMax: Int,
         bytesMax: Int,
-        logBytesMax: Int = GroupLimits.shardPageLogBytes,
+        logBytesMax: Int = RaftGroupLimits.shardPageLogBytes,
         ignoresPause: Bool = false
     ) throws(StreamReadError) -> StreamPage {
-        let (last, isWhole) = try self.extent(ofShard: start)
+        let (last, isWhole) = try self.lastVisibleEntry(ofShard: start)
         let first = self.raft.bug == .shardBeginsLate ? start + 2 : start + 1
         var next = max(position, StreamPosition(entry: first))
         let hidden = ignoresPause ? nil : self.firstHidden
@@ -150,12 +150,12 @@ extension PartitionReplica {
             let entries = self.stored.log.entries(
                 LogIndex(next.entry),
                 through: LogIndex(last),
-                bytesMax: min(isHidden ? 4 << 10 : GroupLimits.batchBytes, logBytesMax - logBytes)
+                bytesMax: min(isHidden ? 4 << 10 : RaftGroupLimits.batchBytes, logBytesMax - logBytes)
             )
             if let failure = self.stored.log.failure { throw .store(failure) }
             guard let entries else { throw .noShard }
             for entry in entries {
-                for record in try Self.records(of: entry) where record.position >= next {
+                for record in try Self.decodeStreamRecords(of: entry) where record.position >= next {
                     if let hidden, record.position >= hidden {
                         page.next = record.position
                         return page
@@ -178,17 +178,17 @@ extension PartitionReplica {
         return page
     }
 
-    private static func records(of entry: Entry) throws(StreamReadError) -> [StreamRecord] {
+    private static func decodeStreamRecords(of entry: Entry) throws(StreamReadError) -> [StreamRecord] {
         guard entry.kind == .command else { return [] }
         do throws(StoreError) {
-            return try StreamRecord.all(in: entry.payload, at: entry.index.value)
+            return try StreamRecord.decodeAll(in: entry.payload, at: entry.index.value)
         } catch {
             throw .store(error)
         }
     }
 
     /// Returns a shard's last entry that is visible in the store, and whether the shard ends there.
-    private func extent(
+    private func lastVisibleEntry(
         ofShard start: UInt64
     ) throws(StreamReadError) -> (last: UInt64, isWhole: Bool) {
         guard let shard = self.partition.streams.all.first(where: { $0.start == start })
@@ -203,16 +203,16 @@ extension PartitionReplica {
     /// Times never decrease along a log, so this is a binary search. A long stretch without changes
     /// ends it early. In that case `isFirst` is false, and older changes may still follow the
     /// position.
-    public func position(
+    public func findStreamPosition(
         inShard start: UInt64,
         at time: WallTime,
-        logBytesMax: Int = GroupLimits.shardProbeLogBytes
+        logBytesMax: Int = RaftGroupLimits.shardProbeLogBytes
     ) throws(StreamReadError) -> (position: StreamPosition, isFirst: Bool) {
         var low = start + 1
-        var high = try self.extent(ofShard: start).last + 1
+        var high = try self.lastVisibleEntry(ofShard: start).last + 1
         while low < high {
             let middle = low + (high - low) / 2
-            let page = try self.page(
+            let page = try self.readStreamPage(
                 ofShard: start,
                 from: StreamPosition(entry: middle),
                 recordsMax: 1,

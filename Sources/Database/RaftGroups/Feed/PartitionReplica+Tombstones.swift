@@ -5,18 +5,18 @@ public import Primitives
 /// Collects a global table's tombstones once no delayed write can resurrect their items.
 extension PartitionReplica {
     /// Scans the next slice of the partition for tombstones older than `before`.
-    public func sweepTombstones(before: UInt64, every period: Nanoseconds, _ turn: inout Turn) {
+    public func sweepTombstones(before: UInt64, every period: Nanoseconds, _ turn: inout EventLoopContext) {
         // The period may have become shorter.
-        self.tombstones.nextAt = min(self.tombstones.nextAt, turn.now + period)
+        self.tombstoneSweep.nextAt = min(self.tombstoneSweep.nextAt, turn.now + period)
         guard self.partition.tombstoneCount > 0, self.isReadyLeader,
-            self.tombstones.nextAt <= turn.now, !self.readers.hasLeavingRegion, self.acceptsWrites,
-            !self.lineage.awaitsRegions, self.horizon == nil || self.pollHorizon(&turn)
+            self.tombstoneSweep.nextAt <= turn.now, !self.subscribers.hasLeavingRegion, self.acceptsWrites,
+            !self.lineage.awaitsRegions, self.horizon == nil || self.pollTombstoneHorizon(&turn)
         else { return }
         let partition = self.partition
         do throws(StoreError) {
             let found = try partition.tombstonesToCollect(
                 before: min(before, self.horizon?.time ?? before),
-                after: self.tombstones.after,
+                after: self.tombstoneSweep.after,
                 turn.store
             )
             if let proposal = found.proposal {
@@ -31,9 +31,9 @@ extension PartitionReplica {
                 }
                 guard (try? self.propose(proposal, &turn)) != nil else { return }
             }
-            self.tombstones.after = found.next
+            self.tombstoneSweep.after = found.next
             if found.next == nil {
-                self.tombstones.nextAt = turn.now + period
+                self.tombstoneSweep.nextAt = turn.now + period
                 self.horizon = nil
             }
         } catch {
@@ -42,16 +42,16 @@ extension PartitionReplica {
     }
 
     /// Returns whether the horizon is reached, and queries the regions that have not confirmed it.
-    private func pollHorizon(_ turn: inout Turn) -> Bool {
-        precondition(!self.readers.hasLeavingRegion, "tombstones stay while a region leaves")
+    private func pollTombstoneHorizon(_ turn: inout EventLoopContext) -> Bool {
+        precondition(!self.subscribers.hasLeavingRegion, "tombstones stay while a region leaves")
         precondition(!self.lineage.awaitsRegions, "tombstones stay while a parent replicates")
         guard let horizon = self.horizon else { return false }
         let (inbound, range) = (self.partition.inbound, self.partition.range)
         let awaited = self.feed.regions.indices.filter {
-            !horizon.isReached(by: self.feed.regions[$0], range, inbound)
+            !horizon.isReached(by: self.feed.regions[$0], in: range, cursors: inbound)
         }
         guard !awaited.isEmpty, horizon.nextQueryAt <= turn.now else { return awaited.isEmpty }
-        self.horizon?.nextQueryAt = turn.now + GroupTiming.horizonRetry
+        self.horizon?.nextQueryAt = turn.now + RaftGroupTiming.horizonRetry
         let query = ChangeBatch(
             source: turn.settings.region,
             epoch: self.id.number,
@@ -62,10 +62,10 @@ extension PartitionReplica {
         for index in awaited {
             let reader = self.feed.regions[index]
             // Pick any node, because the last known leader may be down.
-            guard horizon.canQuery(reader), !reader.stream.isPaused,
+            guard horizon.canQueryRegion(reader), !reader.stream.isPaused,
                 let node = turn.peers.randomConnectedNode(in: reader.region, &turn.random)
             else { continue }
-            self.ship(query, index, to: node, chunk: horizon.query, &turn)
+            self.emitChangeBatch(query, regionIndex: index, to: node, chunk: horizon.query, &turn)
         }
         return false
     }
@@ -73,7 +73,7 @@ extension PartitionReplica {
     /// Returns the number of local changes for a region's horizon query.
     ///
     /// It returns nil while changes outside that count may still be in flight to the region.
-    public func localChangeCount(for region: RegionID, _ turn: Turn) -> UInt64? {
+    public func localChangeCount(for region: RegionID, _ turn: EventLoopContext) -> UInt64? {
         guard self.hasLeaderLease(turn.peers, now: turn.now), !self.lineage.awaitsRegions,
             self.feed.regions.contains(where: { $0.region == region && $0.backfill == nil })
         else { return nil }

@@ -10,58 +10,58 @@ struct RegionReplicator {
     let joined: HybridTimestamp
     var stream: OutboundStream
     /// The backfill in progress, if any.
-    var backfill: Backfill?
+    var backfill: RegionBackfill?
     /// The remote node that last responded as leader.
     var leader: NodeID?
     /// The committed changes that the region has not acknowledged.
     var backlog: BacklogMeter
-    /// The bytes that this replicator occupies in the ``RegionWindow``.
+    /// The bytes that this replicator occupies in the ``ReplicationSendWindow``.
     var windowBytes = 0
     /// The progress of remote partitions that own only some of the keys.
-    var receipts = KeyRangeProgress()
-    var early = EarlyChanges()
+    var remoteProgress = KeyRangeProgress()
+    var early = OutOfOrderChanges()
 
     /// Records that the region has applied the changes to `keys` up to `ordinal`.
     ///
     /// - Returns: The ordinal reached for all of `range`, which is at most `ordinal`.
     mutating func recordAcknowledgement(_ ordinal: UInt64, for keys: KeyRange, of range: KeyRange) -> UInt64 {
         guard let shared = keys.intersection(range), shared != range else { return ordinal }
-        self.receipts.raise(shared, to: ordinal)
-        let all = max(self.receipts.lowest(in: range), self.stream.acknowledged.totals.changes)
+        self.remoteProgress.advance(shared, to: ordinal)
+        let all = max(self.remoteProgress.minimumProgress(in: range), self.stream.acknowledged.totals.changes)
         return min(ordinal, all)
     }
 
     /// Returns whether the reader may have something to send; in most turns it has not.
-    mutating func poll(applied: UInt64, now: Instant) -> Bool {
+    mutating func mayHaveChangesToSend(applied: UInt64, now: Instant) -> Bool {
         self.backfill != nil || self.early.isActive
-            || self.stream.poll(now: now, lastCommitted: applied)
+            || self.stream.pollForWork(now: now, lastCommitted: applied)
     }
 
     /// Updates the window and the backlog from the stream, and returns whether a record may be due.
-    mutating func updateProgress(_ window: inout RegionWindow, now: Instant) -> Bool {
-        window.update(&self)
+    mutating func updateProgress(_ window: inout ReplicationSendWindow, now: Instant) -> Bool {
+        window.updateBytesInFlight(of: &self)
         guard self.backfill == nil else { return self.early.isUnrecorded }
         let totals = self.stream.acknowledged.totals
         self.backlog.recordAcknowledgement(totals)
         if self.early.delivered.remove(through: totals) { self.early.isUnrecorded = true }
-        return self.early.isUnrecorded || self.stream.cursorToRecord(now: now) != nil
+        return self.early.isUnrecorded || self.stream.cursorToPersist(now: now) != nil
     }
 
     /// Returns whether the replicator belongs to this membership of its region.
-    func matches(_ member: FeedSubscribers.Region) -> Bool { self.matches(member.region, member.joined) }
+    func isForRegion(_ member: ChangeFeedSubscribers.Region) -> Bool { self.isForRegion(member.region, joined: member.joined) }
 
-    func matches(_ region: RegionID, _ joined: HybridTimestamp) -> Bool {
+    func isForRegion(_ region: RegionID, joined: HybridTimestamp) -> Bool {
         self.region == region && self.joined == joined
     }
 
-    func cursorRecord(_ cursor: ReplicationCursor) -> OutboundCursor {
+    func makeCursorRecord(_ cursor: ReplicationCursor) -> OutboundCursor {
         OutboundCursor(to: self.region, since: self.joined, cursor)
     }
 
     /// Returns whether work remains even if no new change arrives.
     func hasPendingWork(applied: UInt64, now: Instant) -> Bool {
         self.backfill != nil || self.stream.read.index < applied || self.stream.inFlightCount > 0
-            || self.stream.cursorToRecord(now: now) != nil || self.early.isUnrecorded
+            || self.stream.cursorToPersist(now: now) != nil || self.early.isUnrecorded
     }
 }
 
@@ -69,9 +69,9 @@ struct RegionReplicator {
 ///
 /// Items are read from the live store in key order while writes continue. A write to a key that was
 /// already copied is in the log after `start` and is replicated normally.
-struct Backfill {
+struct RegionBackfill {
     /// The regions whose writes are skipped because they send them themselves.
-    let others: [ReplicaMembership]
+    let excludedRegions: [ReplicaMembership]
     /// The cursor at which normal replication takes over.
     let start: ReplicationCursor
     var after: ItemKey?
@@ -86,7 +86,7 @@ struct Backfill {
     var inFlight: Chunk?
     /// The time at which the chunk in flight is retransmitted.
     var retryAt: Instant = .zero
-    var timeout = GroupTiming.backfillRetry
+    var timeout = RaftGroupTiming.backfillRetry
 
     struct Chunk {
         let batch: ChangeBatch
@@ -97,8 +97,8 @@ struct Backfill {
         var acknowledged = KeyRangeProgress()
     }
 
-    init(besides others: [ReplicaMembership], start: ReplicationCursor, firstChunk: UInt64) {
-        self.others = others
+    init(besides excludedRegions: [ReplicaMembership], start: ReplicationCursor, firstChunk: UInt64) {
+        self.excludedRegions = excludedRegions
         self.start = start
         self.chunk = max(1, firstChunk)
     }
@@ -106,21 +106,21 @@ struct Backfill {
     /// Records that the remote partition with `keys` has applied a chunk.
     ///
     /// - Returns: Whether all partitions have applied the chunk in flight.
-    mutating func acknowledge(_ chunk: UInt64, for keys: KeyRange, of range: KeyRange) -> Bool {
+    mutating func acknowledgeChunk(_ chunk: UInt64, for keys: KeyRange, of range: KeyRange) -> Bool {
         guard chunk == self.chunk else { return false }
-        self.inFlight?.acknowledged.raise(keys, to: 1)
+        self.inFlight?.acknowledged.advance(keys, to: 1)
         return self.inFlight?.acknowledged.covers(range) == true
     }
 
     /// Caps the backoff after a chunk arrived but was not accepted, since the link is not slow.
     mutating func capBackoff(now: Instant) {
-        self.timeout = min(self.timeout, GroupTiming.backfillRetryNotAccepted)
-        self.retryAt = min(self.retryAt, now + GroupTiming.backfillRetryNotAccepted)
+        self.timeout = min(self.timeout, RaftGroupTiming.backfillRetryNotAccepted)
+        self.retryAt = min(self.retryAt, now + RaftGroupTiming.backfillRetryNotAccepted)
     }
 }
 
 /// An encoded batch of changes and the remote node to send it to.
-public struct ReplicationSend {
+public struct OutgoingReplicationBatch {
     public var joined: HybridTimestamp
     /// The keys of the partition.
     public var range: KeyRange

@@ -33,7 +33,7 @@ struct TombstoneHorizon {
         self.query = query
     }
 
-    func canQuery(_ reader: RegionReplicator) -> Bool {
+    func canQueryRegion(_ reader: RegionReplicator) -> Bool {
         reader.backfill == nil && reader.stream.acknowledged.totals.changes >= self.changes
     }
 
@@ -48,7 +48,7 @@ struct TombstoneHorizon {
         changes: UInt64
     ) {
         guard query == self.query else { return }
-        let former = self.responses(of: reader).first { $0.partition == partition }
+        let former = self.receivedResponses(from: reader).first { $0.partition == partition }
         self.responses.removeAll { $0.region == reader.region && $0.keys.overlaps(keys) }
         self.responses.append(
             Response(
@@ -62,14 +62,14 @@ struct TombstoneHorizon {
     }
 
     /// Returns whether all of a region's earlier writes to `range` have arrived.
-    func isReached(by reader: RegionReplicator, _ range: KeyRange, _ inbound: InboundCursors) -> Bool {
-        let complete = self.responses(of: reader).filter {
-            inbound.ordinal(source: $0.region, epoch: $0.partition.number) >= $0.changes
+    func isReached(by reader: RegionReplicator, in range: KeyRange, cursors inbound: InboundCursors) -> Bool {
+        let complete = self.receivedResponses(from: reader).filter {
+            inbound.lastReceivedOrdinal(source: $0.region, epoch: $0.partition.number) >= $0.changes
         }
-        return self.canQuery(reader) && KeyRangeProgress(covering: complete.map(\.keys)).covers(range)
+        return self.canQueryRegion(reader) && KeyRangeProgress(covering: complete.map(\.keys)).covers(range)
     }
 
-    private func responses(of reader: RegionReplicator) -> [Response] {
-        self.responses.filter { reader.matches($0.region, $0.joined) }
+    private func receivedResponses(from reader: RegionReplicator) -> [Response] {
+        self.responses.filter { reader.isForRegion($0.region, joined: $0.joined) }
     }
 }

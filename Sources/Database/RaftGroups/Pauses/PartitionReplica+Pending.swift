@@ -42,25 +42,25 @@ extension PartitionReplica {
         let from = max(first, entries.lowerBound)
         guard from <= entries.upperBound else { return ([], true) }
         var found: [LoggedChange] = []
-        let isComplete = try self.walkLog(from: from, budget: &budget) { entry, changes in
-            found += changes.filter { self.isPending($0, for: destination) == true }
+        let isComplete = try self.scanLoggedChanges(from: from, budget: &budget) { entry, changes in
+            found += changes.filter { self.isChangePending($0, for: destination) == true }
             guard found.count < limit, entry < entries.upperBound else { return nil }
             // Early deliveries can fill most of the log behind a paused item.
             guard case .region(let region) = destination, let last = changes.last?.totals?.after,
-                let run = self.reader(of: region)?.early.delivered.run(containing: last.changes)
+                let run = self.findReplicator(for: region)?.early.delivered.findRun(containing: last.changes)
             else { return entry + 1 }
             return max(entry + 1, run.lastEntry)
         }
         return (found, isComplete)
     }
 
-    private func reader(of region: RegionID) -> RegionReplicator? {
+    private func findReplicator(for region: RegionID) -> RegionReplicator? {
         self.feed.regions.first { $0.region == region && $0.backfill == nil }
     }
 
     private func firstPendingEntry(for destination: FeedDestination) -> UInt64? {
         switch destination {
-        case .region(let region): self.reader(of: region).map { $0.stream.acknowledged.index + 1 }
+        case .region(let region): self.findReplicator(for: region).map { $0.stream.acknowledged.index + 1 }
         case .index: self.feed.indexes.first { $0.destination == destination }.map { $0.read + 1 }
         case .stream:
             // The log before the first shard may be compacted.
@@ -71,16 +71,16 @@ extension PartitionReplica {
     }
 
     /// Whether a destination is to get a change and has not applied it; nil if it is gone.
-    public func isPending(_ change: LoggedChange, for destination: FeedDestination) -> Bool? {
+    public func isChangePending(_ change: LoggedChange, for destination: FeedDestination) -> Bool? {
         switch destination {
         case .region(let region):
-            guard let reader = self.reader(of: region) else { return nil }
+            guard let reader = self.findReplicator(for: region) else { return nil }
             guard let ordinal = change.totals?.after.changes else { return false }
             return ordinal > reader.stream.acknowledged.totals.changes
-                && reader.early.delivered.run(containing: ordinal) == nil
+                && reader.early.delivered.findRun(containing: ordinal) == nil
         case .index:
             return self.feed.indexes.first { $0.destination == destination }
-                .map { change.position.entry > $0.read && change.affects($0.definition) }
+                .map { change.position.entry > $0.read && change.affectsIndex($0.definition) }
         case .stream:
             guard let hidden = self.feed.streamHold?.position else { return false }
             return change.isStreamed && change.position >= hidden
@@ -90,14 +90,14 @@ extension PartitionReplica {
     /// Lets changes that a destination lacks through its pause; repeating this has no effect.
     ///
     /// An index or a stream also gets all earlier changes.
-    public func release(
+    public func releasePausedChanges(
         _ changes: [LoggedChange],
         to destination: FeedDestination,
-        _ turn: inout Turn
+        _ turn: inout EventLoopContext
     ) {
         guard let last = changes.map(\.position).max() else { return }
         switch destination {
-        case .region(let region): self.release(changes, to: region, &turn)
+        case .region(let region): self.releasePausedChanges(changes, to: region, &turn)
         case .index:
             guard
                 let index = self.feed.indexes.firstIndex(where: { $0.destination == destination }),
@@ -105,7 +105,7 @@ extension PartitionReplica {
             else { return }
             self.feed.indexes[index].released = last.entry
             self.feed.indexes[index].blockedAt = nil
-            turn.schedule.markDirty(self)
+            turn.scheduler.markDirty(self)
         case .stream:
             guard let hidden = self.feed.streamHold?.position, hidden <= last else { return }
             self.feed.streamHold?.position = last.next
@@ -113,9 +113,9 @@ extension PartitionReplica {
         }
     }
 
-    private func release(_ changes: [LoggedChange], to region: RegionID, _ turn: inout Turn) {
+    private func releasePausedChanges(_ changes: [LoggedChange], to region: RegionID, _ turn: inout EventLoopContext) {
         // Replication without an encryption key is impossible, not paused.
-        guard !turn.peers.keylessTables.contains(TablePause(of: self.readers.table, to: region)),
+        guard !turn.peers.keylessTables.contains(TableReplicationPause(of: self.subscribers.table, to: region)),
             let index = self.feed.regions.firstIndex(where: { $0.region == region })
         else { return }
         for change in changes {
@@ -123,15 +123,15 @@ extension PartitionReplica {
             guard let ordinal = change.totals?.after.changes,
                 ordinal > self.feed.regions[index].stream.read.totals.changes,
                 self.feed.regions[index].early.isUnsent(ordinal),
-                self.feed.regions[index].early.batches.count < GroupLimits.earlyBatchesQueued
+                self.feed.regions[index].early.batches.count < RaftGroupLimits.earlyBatchesQueued
             else { continue }
             self.feed.regions[index].early.enqueue(change, &turn.random)
-            turn.schedule.markDirty(self)
+            turn.scheduler.markDirty(self)
         }
     }
 }
 
-extension IndexFeeder {
+extension GlobalIndexUpdater {
     fileprivate var destination: FeedDestination {
         .index(name: self.definition.name, start: self.start)
     }

@@ -17,73 +17,73 @@ extension PartitionReplica {
         self.isRepartitioning = !lineage.children.isEmpty || lineage.isFilling || lineage.isRetired
     }
 
-    public func updateLineage(_ lineage: ReplicaLineage, _ turn: inout Turn) {
+    public func updateLineage(_ lineage: ReplicaLineage, _ turn: inout EventLoopContext) {
         self.setLineage(lineage)
         guard self.isReadyLeader else { return }
-        self.openReaders(&turn)
-        turn.schedule.markDirty(self)
+        self.openChangeFeedReaders(&turn)
+        turn.scheduler.markDirty(self)
     }
 
     /// Whether indexes and regions have all changes, according to the catalog or the partition's
     /// log.
-    var isFullyConsumed: Bool { self.lineage.isDischarged || self.partition.transfer?.isEmptied == true }
+    var isFullyConsumed: Bool { self.lineage.isFullyDelivered || self.partition.transfer?.isEmptied == true }
 
     /// Starts or stops the transfer, and updates its record in the log, to match the catalog.
-    func reconcileTransfer(_ turn: inout Turn) {
+    func reconcileChildTransfer(_ turn: inout EventLoopContext) {
         guard self.isReadyLeader, !self.isSealed, self.partition.isLeading
         else { return self.feed.transfer = nil }
         let partition = self.partition
         if let command = self.nextTransferCommand(partition) {
-            _ = try? self.propose(partition.proposal(command), &turn)
+            _ = try? self.propose(partition.makeTransferProposal(command), &turn)
         }
         guard let transfer = partition.transfer, transfer.repartition == self.lineage.repartition,
             partition.pending.transfer?.start == transfer.start
         else { return self.feed.transfer = nil }
         guard self.feed.transfer?.start != transfer.start else { return }
-        self.feed.transfer = ChildTransfer(transfer, now: turn.now)
+        self.feed.transfer = ChildPartitionTransfer(transfer, now: turn.now)
     }
 
     /// Proposes the last entry of a split or merge again, in case the log rejected it.
-    public func resumeTransfer(_ turn: inout Turn) {
-        if self.partition.transfer?.isEmptied == false { self.reconcileTransfer(&turn) }
+    public func resumeChildTransfer(_ turn: inout EventLoopContext) {
+        if self.partition.transfer?.isEmptied == false { self.reconcileChildTransfer(&turn) }
     }
 
-    private func nextTransferCommand(_ partition: Partition) -> TransferCommand? {
+    private func nextTransferCommand(_ partition: Partition) -> PartitionTransferCommand? {
         let record = partition.pending.transfer
         switch partition.pending.stage {
         case .inheriting: return nil
-        case .closed: return self.lineage.isDischarged && record?.isEmptied == false ? .emptied : nil
+        case .closed: return self.lineage.isFullyDelivered && record?.isEmptied == false ? .emptied : nil
         case .open:
             guard record?.repartition != self.lineage.repartition,
-                self.lineage.version >= record?.catalog ?? 0
+                self.lineage.catalogVersion >= record?.catalog ?? 0
             else { return nil }
-            return self.lineage.repartition.map { .began($0, catalog: self.lineage.version) } ?? .abandoned
+            return self.lineage.repartition.map { .began($0, catalog: self.lineage.catalogVersion) } ?? .abandoned
         }
     }
 
     // MARK: Sending
 
     /// Takes the leader's next step in a split or merge.
-    public func transferToChildren(_ turn: inout Turn) {
+    public func transferToChildren(_ turn: inout EventLoopContext) {
         guard self.isReadyLeader else { return }
         let stage = self.partition.stage
-        if self.readersStage != stage { self.openReaders(&turn) } else { self.reconcileTransfer(&turn) }
+        if self.readersStage != stage { self.openChangeFeedReaders(&turn) } else { self.reconcileChildTransfer(&turn) }
         guard let reader = self.feed.transfer, reader.phase != .transferred else { return }
-        turn.schedule.flushLater(self)
+        turn.scheduler.flushLater(self)
         if reader.inFlight == nil {
-            self.closeOrCheckpoint(reader, &turn)
+            self.closeOrCheckpointParent(reader, &turn)
             do throws(StoreError) { try self.prepareTransferBatch(reader, &turn) } catch { turn.failure = error }
         }
         guard let flight = self.feed.transfer?.inFlight, flight.retryAt <= turn.now else { return }
-        self.feed.transfer?.inFlight?.retryAt = turn.now + GroupTiming.indexRetry
+        self.feed.transfer?.inFlight?.retryAt = turn.now + RaftGroupTiming.indexRetry
         for (number, part) in flight.parts.enumerated() where part.state == .stalled {
-            let origin = FeedPartID(
+            let origin = FeedBatchPartID(
                 source: self.id,
                 index: nil,
                 sequence: flight.sequence,
                 part: number
             )
-            turn.emit(.feed(origin, .transfer(part.share), part.child, self))
+            turn.emitOutput(.feed(origin, .transfer(part.batch), part.child, self))
         }
     }
 
@@ -91,20 +91,20 @@ extension PartitionReplica {
     ///
     /// The children must have just responded, because the keys are unavailable from the close until
     /// they have the remaining changes.
-    private func closeOrCheckpoint(_ reader: ChildTransfer, _ turn: inout Turn) {
+    private func closeOrCheckpointParent(_ reader: ChildPartitionTransfer, _ turn: inout EventLoopContext) {
         precondition(reader.inFlight == nil, "a parent closes or checkpoints between batches")
         guard reader.phase == .following, self.partition.pending.stage == .open else { return }
-        let isResponsive = reader.acknowledgedAt.map { turn.now.since($0) <= GroupTiming.transferInterval } == true
+        let isResponsive = reader.acknowledgedAt.map { turn.now.since($0) <= RaftGroupTiming.transferInterval } == true
         if self.lineage.isClosing, reader.isCaughtUp, isResponsive,
-            self.recordTokens(&turn),
-            let closing = self.partition.closingProposal(cursor: reader.read, turn.clocks)
+            self.proposeUsedTokens(&turn),
+            let closing = self.partition.makeCloseProposal(cursor: reader.read, clocks: turn.clocks)
         {
             _ = try? self.propose(closing, &turn)
             return
         }
-        let isDue = turn.now.since(reader.recordedAt) >= GroupTiming.indexRecord
+        let isDue = turn.now.since(reader.recordedAt) >= RaftGroupTiming.indexRecord
         guard reader.recorded.map({ isDue && reader.read > $0 + 1 }) ?? true,
-            (try? self.propose(self.partition.proposal(.moved(upTo: reader.read)), &turn)) != nil
+            (try? self.propose(self.partition.makeTransferProposal(.moved(upTo: reader.read)), &turn)) != nil
         else { return }
         self.feed.transfer?.recorded = reader.read
         self.feed.transfer?.recordedAt = turn.now
@@ -113,7 +113,7 @@ extension PartitionReplica {
     /// Reads the next batch.
     ///
     /// An empty batch is sent too, as a heartbeat to the children.
-    private func prepareTransferBatch(_ reader: ChildTransfer, _ turn: inout Turn) throws(StoreError) {
+    private func prepareTransferBatch(_ reader: ChildPartitionTransfer, _ turn: inout EventLoopContext) throws(StoreError) {
         precondition(self.feed.transfer?.inFlight == nil, "a transfer has one batch in flight")
         precondition(reader.phase != .transferred, "no batch follows the final state")
         precondition(!self.lineage.children.isEmpty, "a transfer has a child to receive it")
@@ -122,63 +122,63 @@ extension PartitionReplica {
                 || self.partition.pending.stage == .open && reader.pausedUntil <= turn.now
         else { return }
         let partition = self.partition
-        let batch: TransferBatch
-        var next = ChildTransfer.Phase.following
+        let batch: PartitionTransferBatch
+        var next = ChildPartitionTransfer.Phase.following
         if case .copying(let position) = reader.phase {
             guard partition.storeCursor.index >= reader.start else { return }
             let part = try partition.nextCopyChunk(
                 from: position,
-                bytesMax: GroupLimits.transferBatchBytes * turn.copySpeedup,
+                bytesMax: RaftGroupLimits.transferBatchBytes * turn.copySpeedup,
                 recordsMax: turn.settings.indexBackfillRecords,
                 turn.store
             )
             batch = part.transferBatch
             if let position = part.next { next = .copying(position) }
         } else {
-            batch = try self.changes(after: reader.read, partition)
+            batch = try self.readChangesToTransfer(after: reader.read, partition)
             // This turn's entries become readable in the next turn.
             guard batch.upTo > reader.read || self.feed.transfer?.isCaughtUp == true else { return }
             if batch.isLast { next = .transferred }
         }
-        self.feed.transfer?.inFlight = ChildTransfer.InFlightBatch(
+        self.feed.transfer?.inFlight = ChildPartitionTransfer.InFlightBatch(
             sequence: turn.nextBatchNumber(),
             phase: next,
             read: max(reader.read, batch.upTo),
-            parts: self.lineage.children.map { .init(child: $0.id, share: batch.restricted(to: $0.range)) }
+            parts: self.lineage.children.map { .init(child: $0.id, batch: batch.filtered(toRange: $0.range)) }
         )
     }
 
-    private func changes(after read: UInt64, _ partition: Partition) throws(StoreError) -> TransferBatch {
+    private func readChangesToTransfer(after read: UInt64, _ partition: Partition) throws(StoreError) -> PartitionTransferBatch {
         let last = partition.transfer?.closedAt ?? self.raft.appliedIndex.value
-        var collector = TransferCollector(self.id, after: read, bytesMax: GroupLimits.batchBytes)
+        var collector = TransferChangeCollector(self.id, after: read, bytesMax: RaftGroupLimits.batchBytes)
         if read < last {
-            try self.feed.read(
+            try self.feed.readEntries(
                 from: read + 1,
                 through: LogIndex(last),
-                bytesMax: GroupLimits.batchBytes,
+                bytesMax: RaftGroupLimits.batchBytes,
                 self.stored.log
             ) { (index, payload) throws(StoreError) in
-                try collector.collect(payload, at: index)
+                try collector.collectLogEntry(payload, at: index)
                 return !collector.isFull && index < last
             }
         }
-        precondition(collector.read <= max(read, last), "a transfer stops at its last entry")
-        self.feed.transfer?.isCaughtUp = collector.read == last
-        return partition.transferBatch(from: collector)
+        precondition(collector.lastReadIndex <= max(read, last), "a transfer stops at its last entry")
+        self.feed.transfer?.isCaughtUp = collector.lastReadIndex == last
+        return partition.makeTransferBatch(from: collector)
     }
 
     // MARK: Responses
 
     /// Records the state of one child's part of the batch in flight.
-    func setTransferPartState(_ state: FeedPartState, _ origin: FeedPartID) {
+    func setChildDeliveryState(_ state: FeedDeliveryState, of origin: FeedBatchPartID) {
         guard let flight = self.feed.transfer?.inFlight, flight.sequence == origin.sequence,
             flight.parts.indices.contains(origin.part)
         else { return }
         self.feed.transfer?.inFlight?.parts[origin.part].state = state
     }
 
-    func finishTransferPart(_ origin: FeedPartID, isApplied isIn: Bool, _ turn: inout Turn) {
-        self.setTransferPartState(isIn ? .done : .stalled, origin)
+    func handleChildBatchResult(_ origin: FeedBatchPartID, isApplied isIn: Bool, _ turn: inout EventLoopContext) {
+        self.setChildDeliveryState(isIn ? .done : .stalled, of: origin)
         guard var reader = self.feed.transfer, let flight = reader.inFlight,
             flight.parts.allSatisfy({ $0.state == .done })
         else { return }
@@ -190,7 +190,7 @@ extension PartitionReplica {
         // A lagging transfer must not pause, or it would never catch up.
         let wasCopying = reader.phase != .following
         let rests = wasCopying || reader.isCaughtUp
-        reader.pausedUntil = rests ? turn.now + GroupTiming.transferInterval : .zero
+        reader.pausedUntil = rests ? turn.now + RaftGroupTiming.transferInterval : .zero
         reader.inFlight = nil
         reader.phase = flight.phase
         reader.read = flight.read
@@ -199,17 +199,17 @@ extension PartitionReplica {
         }
         reader.recordAcknowledgement(behind: self.raft.appliedIndex.value - reader.read, now: turn.now)
         self.feed.transfer = reader
-        turn.schedule.markDirty(self)
+        turn.scheduler.markDirty(self)
         // Requests are blocked during the final steps, so report them immediately.
         let progress = self.transferProgress(now: turn.now)?.1
         guard progress != reader.reported else { return }
         self.feed.transfer?.reported = progress
-        turn.emit(.transferProgressed(self))
+        turn.emitOutput(.transferProgressed(self))
     }
 
     /// Evaluates a batch that this child received from its parent.
-    public func evaluate(_ batch: TransferBatch, _ turn: Turn) throws(StoreError) -> BatchEvaluation {
-        try self.partition.evaluate(batch, turn.store)
+    public func evaluateTransferBatch(_ batch: PartitionTransferBatch, _ turn: EventLoopContext) throws(StoreError) -> IncomingBatchDecision {
+        try self.partition.evaluateTransferBatch(batch, store: turn.store)
     }
 
     // MARK: Progress
@@ -218,7 +218,7 @@ extension PartitionReplica {
     public func transferProgress(now: Instant) -> (repartition: PartitionID, ChildTransferProgress)? {
         guard let reader = self.feed.transfer else { return nil }
         if reader.phase == .transferred { return (reader.repartition, .transferred) }
-        guard let progressedAt = reader.progressedAt, now.since(progressedAt) <= GroupTiming.childTimeout else {
+        guard let progressedAt = reader.progressedAt, now.since(progressedAt) <= RaftGroupTiming.childTimeout else {
             return nil
         }
         guard reader.isCaughtUp else { return (reader.repartition, .copying) }
@@ -239,7 +239,7 @@ extension PartitionReplica {
     /// It is false while a region is leaving, because that region may still stay.
     public var areRegionsCaughtUp: Bool {
         if self.raft.bug == .parentDropsBacklog { return true }
-        return self.partition.stage == .closed && !self.readers.hasLeavingRegion
+        return self.partition.stage == .closed && !self.subscribers.hasLeavingRegion
             && self.destinationRegions.allSatisfy { self.hasReplicatedAll(to: $0.region, joined: $0.joined) }
     }
 }

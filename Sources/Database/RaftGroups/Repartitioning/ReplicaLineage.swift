@@ -14,7 +14,7 @@ public struct ReplicaLineage: Equatable, Sendable {
     /// Whether the partition's children are serving.
     public var isRetired = false
     /// Whether indexes and other regions have all changes of the retired partition.
-    public var isDischarged = false
+    public var isFullyDelivered = false
     /// An ancestor may still have changes for an index, which must get there first.
     public var awaitsIndexes = false
     /// An ancestor may still have changes for another region.
@@ -22,7 +22,7 @@ public struct ReplicaLineage: Equatable, Sendable {
     /// The triggers that have consumed all changes of all ancestors, or nil without ancestors.
     public var triggersDone: [UInt64]?
     /// The catalog version of this state; a newer repartition is unknown to it, not cancelled.
-    public var version: UInt64 = 0
+    public var catalogVersion: UInt64 = 0
 
     public init() {}
 

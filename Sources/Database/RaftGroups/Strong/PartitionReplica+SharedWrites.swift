@@ -8,7 +8,7 @@ public import Raft
 /// Turns committed entries of the shared log into entries of the partition's own log.
 extension PartitionReplica {
     /// The outcome of one write in a shared entry.
-    public enum SharedOutcome {
+    public enum SharedLogWriteOutcome {
         case written(WriteOutcome)
         case conditionFailed(Item?, HybridTimestamp?)
         case impossible(WriteError)
@@ -17,57 +17,57 @@ extension PartitionReplica {
     }
 
     /// The next entry of the shared log, if there is one and the partition's log has room.
-    public var nextSharedEntry: Voter.Committed? {
+    public var nextSharedEntry: RegionVoter.CommittedEntry? {
         // A shared entry must be logged before its effects.
         guard let session = self.voterSession, session.unproposed.isEmpty, !self.raft.isTransferringLeadership,
-            self.logBounds.last.index.value - self.raft.commitIndex.value < GroupLimits.sharedBacklog
+            self.logBounds.last.index.value - self.raft.commitIndex.value < RaftGroupLimits.sharedBacklog
         else { return nil }
         return session.voter.next
     }
 
     /// Whether shared writes change local items; false on a witness and after the log's end.
     public var appliesSharedWrites: Bool {
-        self.voterSession?.isOver == false && self.readers.quorum?.isWitness == false
+        self.voterSession?.hasLogEnded == false && self.subscribers.quorum?.isWitness == false
     }
 
     /// The index of the last shared write, if it is not yet visible in the store.
     public var lastUnflushedWrite: LogIndex? {
-        guard let index = self.voterSession?.written.index else { return nil }
+        guard let index = self.voterSession?.lastWrite.index else { return nil }
         return index.value > self.partition.storeCursor.index ? index : nil
     }
 
     /// Executes one write of ``nextSharedEntry``, or returns nil if it must be retried.
-    public func execute(
-        shared write: WriteRequest,
-        _ timestamp: HybridTimestamp,
+    public func executeSharedLogWrite(
+        _ write: WriteRequest,
+        timestamp: HybridTimestamp,
         appendedAt: WallTime?,
         indexes: [IndexDefinition],
-        _ turn: inout Turn
-    ) -> SharedOutcome? {
+        _ turn: inout EventLoopContext
+    ) -> SharedLogWriteOutcome? {
         let session = self.voterSession!
-        guard timestamp.time > session.written.time || turn.settings.bug == .sharedEntryAppliedTwice else {
+        guard timestamp.time > session.lastWrite.time || turn.settings.bug == .sharedEntryAppliedTwice else {
             return .alreadyApplied
         }
-        let outcome: SharedOutcome
+        let outcome: SharedLogWriteOutcome
         do throws(WriteError) {
-            func decide(_ partition: inout Partition) throws(WriteError) -> WriteEvaluation {
-                try partition.evaluate(
-                    shared: write,
-                    timestamp,
+            func evaluateInPlace(_ partition: inout Partition) throws(WriteError) -> WriteEvaluation {
+                try partition.evaluateMRSCWrite(
+                    write,
+                    timestamp: timestamp,
                     indexes: indexes,
-                    turn.clocks,
-                    turn.store
+                    clocks: turn.clocks,
+                    store: turn.store
                 )
             }
-            switch try decide(&self.partition) {
+            switch try evaluateInPlace(&self.partition) {
             case .proposal(var proposal, let written):
                 if let appendedAt {
                     let time = min(appendedAt, turn.clocks.unskewed)
-                    proposal = self.partition.backdated(proposal, to: time)
+                    proposal = self.partition.backdateRestoreTime(of: proposal, to: time)
                 }
                 guard let index = try? self.propose(proposal, &turn) else { return nil }
-                precondition(index > session.written.index, "shared writes are logged in order")
-                session.written.index = index
+                precondition(index > session.lastWrite.index, "shared writes are logged in order")
+                session.lastWrite.index = index
                 outcome = .written(written)
             case .unchanged(let written, _): outcome = .written(written)
             case .conditionFailed(let item, let timestamp, _): outcome = .conditionFailed(item, timestamp)
@@ -78,16 +78,16 @@ extension PartitionReplica {
             turn.failure = failure
             return nil
         }
-        session.written.time = timestamp.time
+        session.lastWrite.time = timestamp.time
         return outcome
     }
 
     /// Marks ``nextSharedEntry`` as applied and returns the local requests that waited for it.
-    public func finishSharedEntry(_ entry: Voter.Committed, _ turn: inout Turn) -> [WaiterTicket] {
+    public func markSharedEntryApplied(_ entry: RegionVoter.CommittedEntry, _ turn: inout EventLoopContext) -> [PendingResponseID] {
         let session = self.voterSession!
         let index = entry.position.index.value
-        if entry.submission?.content == .end, !session.isOver {
-            session.isOver = true
+        if entry.submission?.content == .end, !session.hasLogEnded {
+            session.hasLogEnded = true
             session.unproposed.append(.ended(at: index))
         } else if let submission = entry.submission, submission.content == .survive(inPlaceOf: session.survivor)
         {
@@ -95,12 +95,12 @@ extension PartitionReplica {
             session.unproposed.append(.survivorChosen(survivor: submission.origin, at: index))
         }
         // More entries may be ready to apply or to resubmit.
-        turn.schedule.markDirty(self)
+        turn.scheduler.markDirty(self)
         var tickets = session.voter.markApplied(entry)
-        if let position = tickets.firstIndex(of: ArchiveFence.ticket) {
+        if let position = tickets.firstIndex(of: ArchiveReadBarrier.ticket) {
             tickets.remove(at: position)
             session.archiveFence.markApplied()
         }
-        return tickets.map(WaiterTicket.init)
+        return tickets.map(PendingResponseID.init)
     }
 }

@@ -14,13 +14,13 @@ extension PartitionReplica {
     @inline(__always)
     public var isStrong: Bool {
         let stage = self.partition.sharedLog.stage
-        guard let quorum = self.readers.quorum else { return stage == .open }
+        guard let quorum = self.subscribers.quorum else { return stage == .open }
         return !(quorum.isEnding && stage == .ended)
     }
 
     /// Whether the catalog or the partition's own state has a shared log.
     public var hasSharedLog: Bool {
-        self.readers.quorum != nil || self.partition.sharedLog.stage != .closed
+        self.subscribers.quorum != nil || self.partition.sharedLog.stage != .closed
     }
 
     /// Whether the end of the turn must process a shared log.
@@ -28,7 +28,7 @@ extension PartitionReplica {
 
     /// Whether the table cannot become MRSC because this partition has items or is repartitioning.
     public var isOccupied: Bool {
-        guard self.readers.quorum != nil, self.isReadyLeader, self.partition.sharedLog.stage == .closed
+        guard self.subscribers.quorum != nil, self.isReadyLeader, self.partition.sharedLog.stage == .closed
         else { return false }
         return self.partition.itemCount != 0 || self.isRepartitioning
     }
@@ -42,56 +42,56 @@ extension PartitionReplica {
     }
 
     /// Returns whether a region has reported applying the end of the shared log.
-    public func hasEndedLog(in region: RegionID) -> Bool {
-        self.voterSession?.voter.hasEnded(in: region) == true
+    public func hasSharedLogEnded(in region: RegionID) -> Bool {
+        self.voterSession?.voter.hasLogEnded(in: region) == true
     }
 
     /// The region that the shared log chose to keep the table, or nil if no voter runs here.
     public var survivor: RegionID? {
         // If the table became MRSC again, the session may belong to the previous log.
-        self.partition.sharedLog.id == self.readers.quorum?.id ? self.voterSession?.survivor : nil
+        self.partition.sharedLog.id == self.subscribers.quorum?.id ? self.voterSession?.survivor : nil
     }
 
     /// Whether the voter is running and its log has not ended.
-    public var acceptsSubmissions: Bool { self.voterSession?.isOver == false }
+    public var acceptsSubmissions: Bool { self.voterSession?.hasLogEnded == false }
 
     // MARK: Inputs
 
     /// Submits content to the shared log; ``acceptsSubmissions`` must be true.
-    public func submit(_ content: Submission.Content, _ ticket: WaiterTicket, _ turn: inout Turn) {
-        precondition(ticket.number != ArchiveFence.ticket, "the archive fence's ticket is reserved")
-        turn.schedule.markDirty(self)
-        if let rejection = self.voterSession!.voter.submit(content, ticket.number, now: turn.now) {
-            turn.emit(.rejected(ticket, rejection))
+    public func submitToSharedLog(_ content: SharedLogSubmission.Content, ticket: PendingResponseID, _ turn: inout EventLoopContext) {
+        precondition(ticket.number != ArchiveReadBarrier.ticket, "the archive fence's ticket is reserved")
+        turn.scheduler.markDirty(self)
+        if let rejection = self.voterSession!.voter.submitToLog(content, ticket: ticket.number, now: turn.now) {
+            turn.emitOutput(.rejected(ticket, rejection))
         }
     }
 
     /// Proposes this region as the one that keeps the table.
     ///
     /// The first proposal wins. A survivor is replaced only if its region was permanently removed.
-    public func proposeSurvivor(log: UInt64, _ turn: inout Turn) {
-        guard let session = self.voterSession, self.partition.sharedLog.id == log, session.surviveAt <= turn.now,
-            let present = self.readers.quorum?.electorate.present,
+    public func proposeSurvivingRegion(log: UInt64, _ turn: inout EventLoopContext) {
+        guard let session = self.voterSession, self.partition.sharedLog.id == log, session.nextSurvivorProposalAt <= turn.now,
+            let present = self.subscribers.quorum?.votingRegions.present,
             session.survivor.map(present.contains) != true,
-            session.voter.submit(.survive(inPlaceOf: session.survivor), nil, now: turn.now) == nil
+            session.voter.submitToLog(.survive(inPlaceOf: session.survivor), ticket: nil, now: turn.now) == nil
         else { return }
-        session.surviveAt = turn.now + QuorumLimits.requestTimeout
-        turn.schedule.markDirty(self)
+        session.nextSurvivorProposalAt = turn.now + QuorumLimits.requestTimeout
+        turn.scheduler.markDirty(self)
     }
 
-    public func receive(_ message: QuorumMessage, _ turn: inout Turn) {
+    public func receiveQuorumMessage(_ message: QuorumMessage, _ turn: inout EventLoopContext) {
         guard let session = self.voterSession else { return }
         var effects: [VoterEffect] = []
-        session.voter.receive(message, turn.voterTime, session.log, into: &effects)
+        session.voter.receiveMessage(message, turn.voterTime, session.log, into: &effects)
         session.handleEffects(effects, &turn)
-        turn.schedule.markDirty(self)
+        turn.scheduler.markDirty(self)
     }
 
     /// Stops the voter and rejects its waiting requests, after leadership or the log has ended.
-    func stopVoter(_ turn: inout Turn) {
-        for (ticket, rejection) in self.voterSession?.voter.abandon() ?? []
-        where ticket != ArchiveFence.ticket {
-            turn.emit(.rejected(WaiterTicket(ticket), rejection))
+    func stopVoter(_ turn: inout EventLoopContext) {
+        for (ticket, rejection) in self.voterSession?.voter.rejectAllPending() ?? []
+        where ticket != ArchiveReadBarrier.ticket {
+            turn.emitOutput(.rejected(PendingResponseID(ticket), rejection))
         }
         self.voterSession = nil
         self.sharedLogChangedAt = .zero
@@ -100,24 +100,24 @@ extension PartitionReplica {
     // MARK: The end of a turn
 
     /// Persists the voter's state and sends its messages; committed entries can then be applied.
-    public func flushVoter(_ turn: inout Turn) {
+    public func flushVoter(_ turn: inout EventLoopContext) {
         self.reconcileSharedLog(&turn)
-        guard let session = self.voterSession, let quorum = self.readers.quorum else { return }
+        guard let session = self.voterSession, let quorum = self.subscribers.quorum else { return }
         var effects: [VoterEffect] = []
-        if session.tickAt <= turn.now {
-            session.tickAt = turn.now + NodeTiming.tick
-            session.voter.electorate = quorum.electorate
+        if session.nextTickAt <= turn.now {
+            session.nextTickAt = turn.now + NodeTiming.tick
+            session.voter.votingRegions = quorum.votingRegions
             session.voter.hasEnded = self.partition.sharedLog.stage == .ended
-            if quorum.isEnding, !session.isOver, session.voter.isIdle || session.endAt <= turn.now {
-                session.endAt = turn.now + QuorumLimits.requestTimeout
-                _ = session.voter.submit(.end, nil, now: turn.now)
+            if quorum.isEnding, !session.hasLogEnded, session.voter.isIdle || session.resubmitEndAt <= turn.now {
+                session.resubmitEndAt = turn.now + QuorumLimits.requestTimeout
+                _ = session.voter.submitToLog(.end, ticket: nil, now: turn.now)
             }
             session.voter.tick(now: turn.now, into: &effects)
         }
         session.voter.flush(turn.voterTime, session.log, into: &effects)
         session.handleEffects(effects, &turn)
-        session.fenceMessages(turn.settings.bug)
-        self.recordProgress(session, now: turn.now)
+        session.holdMessagesUntilDurable(turn.settings.bug)
+        self.checkpointSharedLog(session, now: turn.now)
         self.proposeVoterCommands(session, &turn)
         self.sendVoterMessages(session, &turn)
         if let failure = session.log.failure { turn.failure = failure }
@@ -128,16 +128,16 @@ extension PartitionReplica {
     }
 
     /// Opens or closes the shared log to match the catalog, and starts the voter of an open log.
-    private func reconcileSharedLog(_ turn: inout Turn) {
+    private func reconcileSharedLog(_ turn: inout EventLoopContext) {
         guard !self.isSealed else { return self.stopVoter(&turn) }
         guard self.partition.isLeading,
             // The voter reads the store, which must show what former leaders recorded.
             self.partition.storeCursor.index
                 >= max(self.raft.readyAt?.value ?? .max, self.sharedLogChangedAt.value),
-            self.readers.version >= self.partition.sharedLog.catalog
+            self.subscribers.version >= self.partition.sharedLog.catalog
         else { return }
         let record = self.partition.sharedLog
-        let desired = self.readers.quorum
+        let desired = self.subscribers.quorum
         if let desired, record.stage != .closed, record.id == desired.id {
             if self.voterSession == nil, !self.isTableDeleted { self.voterSession = self.makeVoterSession(desired, record, &turn) }
             return
@@ -145,19 +145,19 @@ extension PartitionReplica {
         let command: SharedLogCommand
         if record.stage != .closed {
             self.stopVoter(&turn)
-            command = .closed(catalog: self.readers.version)
+            command = .closed(catalog: self.subscribers.version)
         } else if let desired, desired.mayOpen, !self.isOccupied,
             self.raft.appliedIndex == self.logBounds.last.index, self.partition.hasNoIntents
         {
-            command = .opened(id: desired.id, catalog: self.readers.version)
+            command = .opened(id: desired.id, catalog: self.subscribers.version)
         } else {
             return
         }
-        self.sharedLogChangedAt = (try? self.propose(self.partition.proposal(command), &turn)) ?? .zero
+        self.sharedLogChangedAt = (try? self.propose(self.partition.makeSharedLogProposal(command), &turn)) ?? .zero
     }
 
-    private func makeVoterSession(_ quorum: FeedSubscribers.Quorum, _ stored: SharedLog, _ turn: inout Turn)
-        -> VoterSession
+    private func makeVoterSession(_ quorum: ChangeFeedSubscribers.SharedLogConfig, _ stored: SharedLog, _ turn: inout EventLoopContext)
+        -> RegionVoterSession
     {
         precondition(self.partition.isLeading, "only a leader votes for its region")
         precondition(self.voterSession == nil, "a replica runs one voter at a time")
@@ -165,34 +165,34 @@ extension PartitionReplica {
             stored.stage != .closed && stored.id == quorum.id,
             "a voter starts from the stored log of its own quorum"
         )
-        var record = VoterRecord()
+        var record = PersistedVoterState()
         (record.term, record.vote) = (Term(stored.term), stored.vote)
         (record.base, record.last) = (LogPosition(stored.base), LogPosition(stored.last))
         (record.applied, record.latest) = (LogIndex(stored.applied), stored.latest)
         let log = SharedLogStorage(of: self.id, turn.store)
-        let voter = Voter(
+        let voter = RegionVoter(
             turn.settings.region,
             on: self.replica.node,
             epoch: self.term.value,
-            quorum.electorate,
+            quorum.votingRegions,
             record,
             log,
             seed: turn.random.next(),
             now: turn.now,
             bug: turn.settings.bug
         )
-        return VoterSession(voter, log, stored)
+        return RegionVoterSession(voter, log, stored)
     }
 
     /// Periodically records the applied index and trims the entries that all regions have.
-    private func recordProgress(_ session: VoterSession, now: Instant) {
+    private func checkpointSharedLog(_ session: RegionVoterSession, now: Instant) {
         let (applied, base) = (session.voter.applied.value, session.checkpoint.base.index)
-        let through = min(applied, session.voter.floor.value, base + GroupLimits.sharedTrimEntries)
-        let isLong = through == base + GroupLimits.sharedTrimEntries
+        let through = min(applied, session.voter.replicatedThrough.value, base + RaftGroupLimits.sharedTrimEntries)
+        let isLong = through == base + RaftGroupLimits.sharedTrimEntries
         guard applied > session.checkpoint.applied || through > base, session.unproposed.isEmpty,
-            now.since(session.checkpoint.at) >= (isLong ? NodeTiming.tick : GroupTiming.sharedRecord)
+            now.since(session.checkpoint.at) >= (isLong ? NodeTiming.tick : RaftGroupTiming.sharedRecord)
         else { return }
-        if let base = session.voter.trim(through: LogIndex(through), session.log) {
+        if let base = session.voter.compactLog(through: LogIndex(through), session.log) {
             session.checkpoint.base = .init(index: base.index.value, term: base.term.value)
         }
         (session.checkpoint.applied, session.checkpoint.at) = (applied, now)
@@ -200,32 +200,32 @@ extension PartitionReplica {
     }
 
     /// Proposes the voter's commands to the partition's log; rejected ones are retried next tick.
-    private func proposeVoterCommands(_ session: VoterSession, _ turn: inout Turn) {
+    private func proposeVoterCommands(_ session: RegionVoterSession, _ turn: inout EventLoopContext) {
         while let command = session.unproposed.first,
-            let index = try? self.propose(self.partition.proposal(command), &turn)
+            let index = try? self.propose(self.partition.makeSharedLogProposal(command), &turn)
         {
             session.markProposed(at: index)
         }
     }
 
-    private func sendVoterMessages(_ session: VoterSession, _ turn: inout Turn) {
+    private func sendVoterMessages(_ session: RegionVoterSession, _ turn: inout EventLoopContext) {
         let shown = self.partition.storeCursor.index
-        for (message, region, known) in session.advance(applied: self.raft.appliedIndex, visible: shown) {
+        for (message, region, known) in session.releaseDurableMessages(applied: self.raft.appliedIndex, visible: shown) {
             // A leader that lost its local majority must go silent, so other regions stop waiting
             // for it.
             guard self.isActiveLeader(turn.peers, now: turn.now),
-                !turn.peers.isPaused(self.readers.table, to: region),
+                !turn.peers.isReplicationPaused(of: self.subscribers.table, to: region),
                 let node = known.flatMap({ turn.peers.isConnected(to: $0) ? $0 : nil })
                     ?? turn.peers.randomConnectedNode(in: region, &turn.random)
             else { continue }
-            turn.emit(.vote(message, to: node, self))
+            turn.emitOutput(.vote(message, to: node, self))
         }
     }
 }
 
-extension Turn {
-    fileprivate var voterTime: Voter.Time {
-        Voter.Time(now: self.now, wall: self.wall, exact: self.clocks.unskewed)
+extension EventLoopContext {
+    fileprivate var voterTime: RegionVoter.ClockReadings {
+        RegionVoter.ClockReadings(now: self.now, wall: self.wall, exact: self.clocks.unskewed)
     }
 }
 

@@ -15,7 +15,7 @@ final class SharedLogStorage: LogStorage {
         self.store = store
     }
 
-    func add(_ entries: ArraySlice<Entry>, byCommand command: UInt64) {
+    func appendUnstableEntries(_ entries: ArraySlice<Entry>, byCommand command: UInt64) {
         precondition(!entries.isEmpty, "an append command has entries")
         precondition(command > self.unstable.last?.command ?? 0, "commands are added in order")
         while let last = self.unstable.last, last.entry.index >= entries[entries.startIndex].index
@@ -41,7 +41,7 @@ final class SharedLogStorage: LogStorage {
         }
         do throws(StoreError) {
             let indexes = from.value...min(through.value, first - 1)
-            let stored = try SharedLog.entries(
+            let stored = try SharedLog.readEntries(
                 indexes,
                 of: self.partition,
                 bytesMax: bytesMax,

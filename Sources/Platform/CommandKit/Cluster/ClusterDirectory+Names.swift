@@ -2,7 +2,7 @@ import Topology
 
 extension ClusterDirectory {
     /// Rejects a name that a cluster and its directory cannot have.
-    public static func check(clusterName name: String) throws(ClusterError) {
+    public static func validate(clusterName name: String) throws(ClusterError) {
         let isName =
             !name.isEmpty && name.utf8.count <= TopologyLimits.clusterNameBytesMax
             && name.utf8.allSatisfy { byte in

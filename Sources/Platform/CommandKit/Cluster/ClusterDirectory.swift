@@ -35,7 +35,7 @@ public struct ClusterDirectory: Equatable, Sendable {
         guard let variable = getenv("ATOLL_DIR"), variable.pointee != 0 else {
             return Files.currentDirectory + "/.atoll"
         }
-        return Files.absolute(String(cString: variable))
+        return Files.absolutePath(String(cString: variable))
     }
 
     public var stateFile: String { self.path + "/cluster.json" }
@@ -68,17 +68,17 @@ public struct ClusterDirectory: Equatable, Sendable {
     public func nodeDirectory(_ node: String) -> String { self.nodesDirectory + "/" + node }
     public func dataDirectory(_ node: String) -> String { self.nodeDirectory(node) + "/data" }
     public func holdsData(of node: String) -> Bool {
-        !Files.names(in: self.dataDirectory(node)).isEmpty
+        !Files.entryNames(in: self.dataDirectory(node)).isEmpty
     }
-    public func nodeLog(_ node: String) -> String { self.nodeDirectory(node) + "/node.log" }
+    public func nodeLogPath(_ node: String) -> String { self.nodeDirectory(node) + "/node.log" }
 
     /// Rejects data that this user cannot read, which would otherwise appear lost or absent.
     public func checkAccess() throws(ClusterError) {
         var paths = [self.membershipFile, self.nodesDirectory]
-        for node in Files.names(in: self.nodesDirectory) {
+        for node in Files.entryNames(in: self.nodesDirectory) {
             let data = self.dataDirectory(node)
             paths += [self.nodeDirectory(node), data]
-            paths += Files.names(in: data).map { data + "/" + $0 }
+            paths += Files.entryNames(in: data).map { data + "/" + $0 }
         }
         for path in paths {
             let mode = Files.isDirectory(path) ? R_OK | W_OK | X_OK : R_OK
@@ -92,7 +92,7 @@ public struct ClusterDirectory: Equatable, Sendable {
     }
 
     /// Deletes a subfolder atomically, so that an interruption leaves no part of it.
-    public func discard(_ folder: String) throws(FileError) {
+    public func removeAtomically(_ folder: String) throws(FileError) {
         let discarded = self.path + "/discarded"
         try Files.remove(discarded)
         // The move fails if the folder is missing or on another file system.
@@ -110,7 +110,7 @@ public struct ClusterDirectory: Equatable, Sendable {
         // Triggers are deleted with their tables, so delete their functions too.
         try Files.remove(self.functions)
         if keepingBackups {
-            for name in Files.names(in: self.services) where !name.hasPrefix("backups.json") {
+            for name in Files.entryNames(in: self.services) where !name.hasPrefix("backups.json") {
                 try Files.remove(self.services + "/" + name)
             }
         } else {
@@ -119,13 +119,13 @@ public struct ClusterDirectory: Equatable, Sendable {
         try Files.remove(self.dax)
         // Keep the buckets, which hold the user's own files.
         try Files.remove(self.jobs)
-        if !keepingBackups { try self.discard(self.backupStore) }
-        try self.discard(self.nodesDirectory)
+        if !keepingBackups { try self.removeAtomically(self.backupStore) }
+        try self.removeAtomically(self.nodesDirectory)
     }
 }
 
 extension ClusterDirectory {
-    private static func checkStarted(_ names: [String]) throws(ClusterError) {
+    private static func checkNotStarting(_ names: [String]) throws(ClusterError) {
         guard let name = names.first(where: { Self(cluster: $0).isStarting }) else { return }
         throw ClusterError(
             "cluster \(name) is starting or stopping",
@@ -135,40 +135,40 @@ extension ClusterDirectory {
 
     /// All clusters that run here.
     public static var running: [ClusterState] {
-        Files.names(in: self.root).compactMap { ClusterState.read(from: Self(cluster: $0)) }
+        Files.entryNames(in: self.root).compactMap { ClusterState.read(from: Self(cluster: $0)) }
             .filter(\.isRunning)
     }
 
     /// Returns the named cluster, or else the only one that runs here.
-    public static func running(named name: String?) throws(ClusterError) -> ClusterState {
-        let state = try self.find(named: name)
+    public static func runningCluster(named name: String?) throws(ClusterError) -> ClusterState {
+        let state = try self.findRunningCluster(named: name)
         state.restrictConnectionsIfClosed()
         return state
     }
 
-    private static func find(named name: String?) throws(ClusterError) -> ClusterState {
+    private static func findRunningCluster(named name: String?) throws(ClusterError) -> ClusterState {
         if let name {
-            try self.checkStarted([name])
+            try self.checkNotStarting([name])
             guard let state = ClusterState.read(from: ClusterDirectory(cluster: name)) else {
                 throw ClusterError(
                     "there is no cluster \(name) in \(self.root)",
                     hint: "Start it: atoll up --cluster \(Escape.shell(name))"
-                        + ClusterSearch.hint(for: name)
+                        + ClusterSearch.otherFoldersHint(for: name)
                 )
             }
             guard state.isRunning else {
                 throw ClusterError(
                     "cluster \(name) is not running",
-                    hint: "Start it: \(state.startCommand)" + ClusterSearch.hint(for: name)
+                    hint: "Start it: \(state.startCommand)" + ClusterSearch.otherFoldersHint(for: name)
                 )
             }
             return state
         }
         let states = self.running
         guard let state = states.first else {
-            try self.checkStarted(Files.names(in: self.root))
+            try self.checkNotStarting(Files.entryNames(in: self.root))
             let others = LocalClusterDiscovery.running.map {
-                "Cluster \($0.name) is running in another folder: \($0.command("status"))\n  "
+                "Cluster \($0.name) is running in another folder: \($0.shellCommand("status"))\n  "
             }
             throw ClusterError(
                 "no cluster is running in \(self.root)",

@@ -15,7 +15,7 @@ public struct ClusterError: Error, Equatable, Sendable {
 
     /// Describes a rejected plan, listing each reason with its hint.
     public init(_ headline: String, _ rejections: [TopologyPlan.Rejection], file: String) {
-        let lines = rejections.map { "\n  \($0.reason)\n    \($0.hint(file: file))" }
+        let lines = rejections.map { "\n  \($0.reason)\n    \($0.formatHint(file: file))" }
         self.init(headline + lines.joined(), hint: "")
     }
 
@@ -29,11 +29,11 @@ public struct ClusterError: Error, Equatable, Sendable {
 
     /// The cluster's directory cannot be written.
     public init(_ error: FileError) {
-        self.init(error.description, hint: Self.hint(for: error.code))
+        self.init(error.description, hint: Self.hint(forErrno: error.code))
     }
 
     /// Returns the hint for a system call that failed during cluster setup.
-    public static func hint(for code: Int32) -> String {
+    public static func hint(forErrno code: Int32) -> String {
         let elsewhere = "another directory: ATOLL_DIR=/path atoll up"
         switch code {
         case EMFILE, ENFILE, EAGAIN, ENOMEM: return "Check the resource limits: ulimit -a"
@@ -48,7 +48,7 @@ public struct ClusterError: Error, Equatable, Sendable {
 
 extension TopologyPlan.Rejection {
     /// Returns the hint with `FILE` replaced by a path.
-    public func hint(file: String) -> String {
+    public func formatHint(file: String) -> String {
         self.hint.split(separator: " ").map { word in
             word == "FILE" ? Escape.shell(file) : String(word)
         }.joined(separator: " ")

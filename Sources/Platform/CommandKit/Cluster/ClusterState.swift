@@ -153,16 +153,16 @@ extension ClusterState {
             failure: json["failure"]?.string,
             historyGap: json["historyGap"]?.string,
             inode: json["inode"]?.string,
-            dax: json.list("dax").compactMap(DaxCluster.init(json:)),
+            dax: json.arrayMember("dax").compactMap(DaxCluster.init(json:)),
             globalPort: json["globalPort"]?.int.map { UInt16(truncatingIfNeeded: $0) },
             dnsPort: json["dnsPort"]?.int.map { UInt16(truncatingIfNeeded: $0) },
-            options: json.texts("options"),
+            options: json.stringArrayMember("options"),
             localCommand: json["localCommand"]?.string
         )
     }
 
     /// The serialized file contents.
-    public var text: [UInt8] { Array(self.json.pretty().utf8) + [0x0A] }
+    public var text: [UInt8] { Array(self.json.prettyPrinted().utf8) + [0x0A] }
 
     /// Reads the state file; nil if it is missing or unreadable.
     public static func read(from directory: ClusterDirectory) -> ClusterState? {
@@ -233,7 +233,7 @@ extension ClusterState.DaxCluster {
             name: name,
             region: json["region"]?.string ?? "",
             port: UInt16(truncatingIfNeeded: port),
-            nodes: json.list("nodes").compactMap(ClusterState.Node.init(json:))
+            nodes: json.arrayMember("nodes").compactMap(ClusterState.Node.init(json:))
         )
     }
 }

@@ -12,7 +12,7 @@ public struct ControlClient: Sendable {
 
     /// Creates a client for the cluster that a command selects.
     public init(for command: ParsedCommand) throws(ClusterError) {
-        self.cluster = try ClusterDirectory.running(named: command.value("--cluster"))
+        self.cluster = try ClusterDirectory.runningCluster(named: command.optionValue("--cluster"))
     }
 
     /// A decoded response, and the JSON that `--json` prints.
@@ -28,29 +28,29 @@ public struct ControlClient: Sendable {
         _ request: Request = Request(),
         timeoutMilliseconds: Int = 60_000
     ) throws(ClusterError) -> Reply<Response> {
-        switch try self.attempt(route, request, timeoutMilliseconds: timeoutMilliseconds) {
+        switch try self.callReturningResult(route, request, timeoutMilliseconds: timeoutMilliseconds) {
         case .success(let reply): return reply
         case .failure(let error): throw ClusterError(error.message, hint: error.hint ?? "")
         }
     }
 
     /// Calls a route for a caller that handles error responses; throws if there is no response.
-    public func attempt<Request, Response>(
+    public func callReturningResult<Request, Response>(
         _ route: Route<Request, Response>,
         _ request: Request = Request(),
         timeoutMilliseconds: Int = 60_000
     ) throws(ClusterError) -> Result<Reply<Response>, APIError> {
-        let (target, body) = route.encode(request)
-        let (status, json) = try self.send(
-            route.method.name,
-            target,
-            body,
+        let (target, body) = route.encodeRequest(request)
+        let (status, json) = try self.sendRequest(
+            method: route.method.name,
+            target: target,
+            body: body,
             timeoutMilliseconds: timeoutMilliseconds
         )
         guard status == 200 else {
             return .failure(APIError(status: status, body: json, from: "the supervisor"))
         }
-        do throws(JSONMismatch) {
+        do throws(JSONDecodingError) {
             return .success(Reply(value: try json.decoded(), json: json))
         } catch {
             throw ClusterError(
@@ -60,21 +60,21 @@ public struct ControlClient: Sendable {
         }
     }
 
-    private func send(
-        _ method: String,
-        _ target: String,
-        _ body: JSONValue?,
+    private func sendRequest(
+        method: String,
+        target: String,
+        body: JSONValue?,
         timeoutMilliseconds: Int
     )
         throws(ClusterError) -> (status: Int, json: JSONValue)
     {
         if let suspendedError = self.cluster.suspendedError { throw suspendedError }
         let port = self.cluster.controlPort
-        let request = HTTPRequestBuilder.control(method, target, host: "127.0.0.1:\(port)")
-            .bytes(body: body?.serialized() ?? [])
+        let request = HTTPRequestBuilder.controlRequest(method, target, host: "127.0.0.1:\(port)")
+            .serialize(body: body?.serialized() ?? [])
         do throws(LoopError) {
             let connection = try BlockingConnection(port: port)
-            if let response = try connection.exchange(request, timeoutMilliseconds: timeoutMilliseconds) { return response }
+            if let response = try connection.sendAndReceive(request, timeoutMilliseconds: timeoutMilliseconds) { return response }
         } catch {
             if let suspendedError = self.cluster.suspendedError { throw suspendedError }
             throw ClusterError(

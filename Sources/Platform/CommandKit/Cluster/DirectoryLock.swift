@@ -10,21 +10,21 @@ public struct DirectoryLock: Sendable {
     private let createdDirectories: [String]
 
     /// Where a detached supervisor finds the lock of the command that started it.
-    private static let shared: Int32 = 3
+    private static let inheritedDescriptor: Int32 = 3
     /// The time to wait for a process that holds the lock briefly, only to test it.
     private static let timeout: UInt64 = 1_000_000_000
 
     /// Locks a cluster's directory, or throws an error that identifies the holder.
     ///
-    /// `beside` returns the command that starts a second cluster, for the error's hint.
+    /// The closure returns the command that starts a second cluster, for the error's hint.
     public static func acquire(
         _ directory: ClusterDirectory,
-        beside: () -> String
+        secondClusterCommand: () -> String
     ) throws(ClusterError) -> DirectoryLock {
-        if self.isDescriptor(self.shared, of: directory), flock(self.shared, LOCK_EX | LOCK_NB) == 0 {
+        if self.isDescriptor(self.inheritedDescriptor, of: directory), flock(self.inheritedDescriptor, LOCK_EX | LOCK_NB) == 0 {
             // The nodes must not hold it, too.
-            _ = fcntl(self.shared, F_SETFD, FD_CLOEXEC)
-            return DirectoryLock(file: self.shared, createdDirectories: [])
+            _ = fcntl(self.inheritedDescriptor, F_SETFD, FD_CLOEXEC)
+            return DirectoryLock(file: self.inheritedDescriptor, createdDirectories: [])
         }
         let parent = directory.path.split(separator: "/").dropLast().joined(separator: "/")
         let made = [directory.path, "/" + parent].filter { !Files.exists($0) }
@@ -34,28 +34,28 @@ public struct DirectoryLock: Sendable {
         switch attempt {
         case .done(let lock): return lock
         case .failed(let error): throw error
-        case .alreadyRunning(let state): throw state.alreadyRunningError(beside: beside())
+        case .alreadyRunning(let state): throw state.alreadyRunningError(beside: secondClusterCommand())
         case nil:
             let name = directory.path.split(separator: "/").last.map(String.init) ?? ""
             let choice = ClusterDirectory.clusterOption(for: name)
             throw ClusterError(
                 "another \"atoll up\" is already starting the cluster in \(directory.path)",
                 hint: "Check it: atoll status\(choice); stop it: atoll down\(choice); or "
-                    + "start a second cluster: \(beside())"
+                    + "start a second cluster: \(secondClusterCommand())"
             )
         }
     }
 
-    private enum Attempt {
+    private enum AcquireResult {
         case done(DirectoryLock)
         case failed(ClusterError)
         case alreadyRunning(ClusterState)
     }
 
     /// Tries once to lock; nil if the holder has not written its state file yet.
-    private static func tryAcquire(_ directory: ClusterDirectory, created made: [String]) -> Attempt? {
+    private static func tryAcquire(_ directory: ClusterDirectory, created made: [String]) -> AcquireResult? {
         do throws(ClusterError) {
-            let file = try self.open(directory)
+            let file = try self.openDirectory(directory)
             if flock(file, LOCK_EX | LOCK_NB) == 0, self.isDescriptor(file, of: directory) {
                 return .done(DirectoryLock(file: file, createdDirectories: made))
             }
@@ -67,7 +67,7 @@ public struct DirectoryLock: Sendable {
         return .alreadyRunning(state)
     }
 
-    private static func open(_ directory: ClusterDirectory) throws(ClusterError) -> Int32 {
+    private static func openDirectory(_ directory: ClusterDirectory) throws(ClusterError) -> Int32 {
         do throws(FileError) {
             try Files.createDirectory(directory.path)
             let file = Glibc.open(directory.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
@@ -104,8 +104,8 @@ public struct DirectoryLock: Sendable {
 
     /// Lets the lock survive this process's next `exec`.
     public func keepAcrossExec() {
-        dup2(self.file, Self.shared)
-        _ = fcntl(Self.shared, F_SETFD, 0)
+        dup2(self.file, Self.inheritedDescriptor)
+        _ = fcntl(Self.inheritedDescriptor, F_SETFD, 0)
     }
 
     /// Releases the lock, and removes the empty directories of a rejected start.
@@ -126,7 +126,7 @@ extension ClusterDirectory {
     ///
     /// A nil `name` selects all clusters. Throws if no event loop can be created.
     public static func awaitStarts(of name: String?) throws(ClusterError) {
-        let clusters = (name.map { [$0] } ?? Files.names(in: self.root)).map(Self.init(cluster:))
+        let clusters = (name.map { [$0] } ?? Files.entryNames(in: self.root)).map(Self.init(cluster:))
         // Reading much data takes a while before anything runs.
         _ = try MainLoop.poll(for: 20_000_000_000, every: 20) {
             clusters.contains(where: \.isStarting) ? nil : true

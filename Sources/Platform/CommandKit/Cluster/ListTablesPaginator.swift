@@ -10,7 +10,7 @@ public struct ListTablesPaginator: Sendable {
 
     /// Adds the response to ``nextRequest``.
     public mutating func add(_ page: JSONValue) {
-        self.names += page.texts("TableNames")
+        self.names += page.stringArrayMember("TableNames")
         self.nextRequest = page["LastEvaluatedTableName"]?.string.map {
             ["ExclusiveStartTableName": .string($0)]
         }

@@ -5,11 +5,11 @@ import UserText
 public enum LocalClusterDiscovery {
     /// The running clusters that are visible to this user.
     public static var running: [ClusterState] {
-        Files.names(in: "/proc").compactMap { Int32($0) }.compactMap(self.cluster)
+        Files.entryNames(in: "/proc").compactMap { Int32($0) }.compactMap(self.findCluster)
     }
 
     /// The cluster that a process supervises; nil for any other process.
-    public static func cluster(of pid: Int32) -> ClusterState? {
+    public static func findCluster(of pid: Int32) -> ClusterState? {
         let arguments = self.nullSeparatedStrings("/proc/\(pid)/cmdline")
         guard arguments.count > 1, ["up", "local"].contains(arguments[1]),
             let directory = linkTarget("/proc/\(pid)/cwd")
@@ -24,7 +24,7 @@ public enum LocalClusterDiscovery {
         } else {
             root = variable.hasPrefix("/") ? variable : directory + "/" + variable
         }
-        return Files.names(in: root).lazy.compactMap {
+        return Files.entryNames(in: root).lazy.compactMap {
             ClusterState.read(from: ClusterDirectory(path: root + "/" + $0))
         }.first { $0.pid == pid && $0.isRunning }
     }
@@ -43,7 +43,7 @@ public enum LocalClusterDiscovery {
 
 extension ClusterState {
     /// How to run a command for this cluster from anywhere: `cd /tmp/tour && atoll down`.
-    public func command(_ arguments: String) -> String {
+    public func shellCommand(_ arguments: String) -> String {
         let parts = self.directory.split(separator: "/").dropLast()
         let isUsual = parts.last == ".atoll"
         let path = Escape.shell("/" + parts.dropLast(isUsual ? 1 : 0).joined(separator: "/"))

@@ -4,10 +4,10 @@ import Primitives
 /// Builds the actions with which Atoll's own commands add a replica to a user's table.
 public enum ReplicaCreation {
     /// Returns an element of `ReplicaUpdates` for a table, as DescribeTable returned it.
-    public static func action(in region: String, of table: JSONValue?) -> JSONValue {
+    public static func makeCreateAction(in region: String, of table: JSONValue?) -> JSONValue {
         var action: JSONValue = ["RegionName": .string(region)]
         let key = table?["SSEDescription"]?["KMSMasterKeyArn"]?.string
-        action["KMSMasterKeyId"] = key.flatMap { self.key(like: $0, in: region) }.map {
+        action["KMSMasterKeyId"] = key.flatMap { self.regionalKMSKey(for: $0, in: region) }.map {
             .string($0)
         }
         return ["Create": action]
@@ -17,9 +17,9 @@ public enum ReplicaCreation {
     ///
     /// A table with a customer key needs one for each replica. The cluster accepts the name even
     /// if its KMS has no such key.
-    public static func key(like key: String, in region: String) -> String? {
-        guard let home = KeyARN.region(of: key) else { return key }
-        guard key != KeyARN.managed(in: home) else { return nil }
+    public static func regionalKMSKey(for key: String, in region: String) -> String? {
+        guard let home = KMSKeyARN.region(of: key) else { return key }
+        guard key != KMSKeyARN.awsManagedKeyARN(in: home) else { return nil }
         var parts = key.split(separator: ":", omittingEmptySubsequences: false)
         parts[3] = Substring(region)
         return parts.joined(separator: ":")

@@ -18,10 +18,10 @@ public import JSON
     }
 
     /// Describes a table, first waiting for a deletion in progress to finish.
-    public func find(_ table: String, in region: String) async throws(ClusterError) -> JSONValue? {
+    public func findTable(_ table: String, in region: String) async throws(ClusterError) -> JSONValue? {
         let deadline = self.loop.now + Self.timeout
         while true {
-            let found = try await self.describe(table, in: region)
+            let found = try await self.describeTable(table, in: region)
             guard found?["TableStatus"]?.string == "DELETING", self.loop.now < deadline else {
                 return found
             }
@@ -30,21 +30,21 @@ public import JSON
     }
 
     /// `DescribeTable`; nil where there is none.
-    public func describe(
+    public func describeTable(
         _ table: String,
         in region: String
     ) async throws(ClusterError) -> JSONValue? {
-        let response = try await self.send("DescribeTable", ["TableName": .string(table)], in: region)
+        let response = try await self.sendRequest("DescribeTable", body: ["TableName": .string(table)], in: region)
         if response.status == 400, response.json?.errorName == "ResourceNotFoundException" {
             return nil
         }
-        return try self.result(of: response, "DescribeTable", region)["Table"]
+        return try self.parseResponse(response, operation: "DescribeTable", region: region)["Table"]
     }
 
     /// The attribute of a table's time to live.
     public func ttlAttribute(of table: String, in region: String) async throws(ClusterError) -> String? {
         let query: JSONValue = ["TableName": .string(table)]
-        let response = try await self.call("DescribeTimeToLive", query, in: region)
+        let response = try await self.callOperation("DescribeTimeToLive", query, in: region)
         return response["TimeToLiveDescription"]?["AttributeName"]?.string
     }
 
@@ -56,9 +56,9 @@ public import JSON
     ) async throws(ClusterError) {
         let deadline = self.loop.now + Self.timeout
         while true {
-            let description = try? await self.describe(table, in: region)
+            let description = try? await self.describeTable(table, in: region)
             let active =
-                (description?.list("Replicas") ?? []).filter {
+                (description?.arrayMember("Replicas") ?? []).filter {
                     $0["ReplicaStatus"]?.string == "ACTIVE"
                 }.compactMap { $0["RegionName"]?.string } + [region]
             if description?["TableStatus"]?.string == "ACTIVE",
@@ -77,25 +77,25 @@ public import JSON
     }
 
     /// Calls an operation, and throws if it is rejected.
-    public func call(
+    public func callOperation(
         _ operation: String,
         _ body: JSONValue,
         in region: String
     ) async throws(ClusterError) -> JSONValue {
-        let response = try await self.send(operation, body, in: region)
-        return try self.result(of: response, operation, region)
+        let response = try await self.sendRequest(operation, body: body, in: region)
+        return try self.parseResponse(response, operation: operation, region: region)
     }
 
-    private func send(
+    private func sendRequest(
         _ operation: String,
-        _ body: JSONValue,
+        body: JSONValue,
         in region: String
     ) async throws(ClusterError) -> HTTPClientResponse {
         guard let port = self.ports.first(where: { $0.region == region })?.port else {
             let known = self.ports.map(\.region).joined(separator: ", ")
             throw ClusterError("there is no region \(region)", hint: "Regions are \(known).")
         }
-        guard case .success(let response) = await self.http.dynamoDB(operation, body, port: port)
+        guard case .success(let response) = await self.http.callDynamoDB(operation, body: body, port: port)
         else {
             throw ClusterError(
                 DynamoDBError.noResponse.summary(of: operation, in: region),
@@ -105,10 +105,10 @@ public import JSON
         return response
     }
 
-    private func result(
-        of response: HTTPClientResponse,
-        _ operation: String,
-        _ region: String
+    private func parseResponse(
+        _ response: HTTPClientResponse,
+        operation: String,
+        region: String
     ) throws(ClusterError) -> JSONValue {
         let json = response.json
         let error = DynamoDBError(status: response.status, json: json, defaultMessage: response.text)

@@ -5,7 +5,7 @@ extension TopologySource {
     public var digest: String { TopologyFiles.digest(self.bytes) }
 
     /// Resolves a command-line argument to a topology.
-    public static func named(_ word: String) throws(ClusterError) -> TopologySource {
+    public static func resolve(nameOrPath word: String) throws(ClusterError) -> TopologySource {
         do throws(TopologyError) {
             return try TopologySource(nameOrPath: word)
         } catch {

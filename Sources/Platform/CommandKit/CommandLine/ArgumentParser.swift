@@ -13,22 +13,22 @@ public struct ParsedCommand: Sendable {
     public var alias: String?
 
     /// The value of an option; the last one wins.
-    public func value(_ name: String) -> String? { self.options.last { $0.name == name }?.value }
+    public func optionValue(_ name: String) -> String? { self.options.last { $0.name == name }?.value }
 
     /// All values of an option that may be given several times.
-    public func values(_ name: String) -> [String] {
+    public func optionValues(_ name: String) -> [String] {
         self.options.filter { $0.name == name }.map(\.value)
     }
 
-    public func has(_ name: String) -> Bool { self.value(name) != nil }
+    public func hasOption(_ name: String) -> Bool { self.optionValue(name) != nil }
 
     /// The `--cluster` option to repeat in suggested commands; empty if none was given.
     public var clusterOption: String {
-        self.value("--cluster").map { " --cluster " + Escape.shell($0) } ?? ""
+        self.optionValue("--cluster").map { " --cluster " + Escape.shell($0) } ?? ""
     }
 
     /// The positional at an index, or nil when it was left out.
-    public func positional(_ index: Int) -> String? {
+    public func positional(at index: Int) -> String? {
         index < self.positionals.count ? self.positionals[index] : nil
     }
 }
@@ -68,9 +68,9 @@ public struct ArgumentParser: Sendable {
         guard let first = argv.first else { return .help([]) }
         if first == "--help" || first == "-h" { return .help([]) }
         if first == "--version" { return try self.parse(["version"]) }
-        let (current, alias) = self.resolvingAlias(Array(argv.drop { $0 == "help" }), warn)
+        let (current, alias) = self.resolvingAlias(in: Array(argv.drop { $0 == "help" }), warn: warn)
         if first == "help" { return .manual(current) }
-        let spec = try self.command(in: current)
+        let spec = try self.findCommand(in: current)
         guard let spec else { return .help(Array(current.prefix { !$0.hasPrefix("-") })) }
         let arguments = Array(current.dropFirst(spec.path.count))
         for warning in spec.deprecationWarnings(for: arguments) { warn(warning) }
@@ -78,9 +78,9 @@ public struct ArgumentParser: Sendable {
     }
 
     /// Returns the command with the longest matching path; nil if a group's help was requested.
-    private func command(in argv: [String]) throws(UsageError) -> CommandSpec? {
+    private func findCommand(in argv: [String]) throws(UsageError) -> CommandSpec? {
         let matches = self.commands.filter { argv.starts(with: $0.path) }
-        let group = self.commands.verbs(of: argv[0])
+        let group = self.commands.subcommands(of: argv[0])
         if let spec = matches.max(by: { $0.path.count < $1.path.count }) {
             // People who write "atoll node" mean the group, and not the process of that name.
             let isOfProcess = argv.count > 1 && argv[1].hasPrefix("--") && argv[1] != "--help"
@@ -89,7 +89,7 @@ public struct ArgumentParser: Sendable {
         if group.isEmpty {
             throw UsageError(
                 "unknown command \"\(argv[0])\"",
-                hint: self.commands.suggestion(for: argv[0])
+                hint: self.commands.suggestCommand(for: argv[0])
                     + "\"atoll --help\" lists the commands."
             )
         }
@@ -102,19 +102,19 @@ public struct ArgumentParser: Sendable {
         guard argv.count > 1 else {
             throw UsageError(
                 "\"atoll \(argv[0])\" needs one of: \(list)",
-                hint: self.faultAdvice(for: argv) + more
+                hint: self.suggestFaultCommand(for: argv) + more
             )
         }
         if argv[1] == "--help" || argv[1] == "-h" { return nil }
-        let nearest = self.didYouMean(argv[1], known, prefix: argv[0] + " ")
+        let nearest = self.didYouMean(argv[1], among: known, prefix: argv[0] + " ")
         throw UsageError(
             "unknown command \"\(argv[0]) \(argv[1])\"; expected one of: \(list)",
-            hint: (nearest.isEmpty ? self.faultAdvice(for: argv) : nearest) + more
+            hint: (nearest.isEmpty ? self.suggestFaultCommand(for: argv) : nearest) + more
         )
     }
 
     /// Suggests the fault that shares its name with a noun, as `partition` does; may be empty.
-    private func faultAdvice(for argv: [String]) -> String {
+    private func suggestFaultCommand(for argv: [String]) -> String {
         guard let fault = self.commands.first(where: { $0.path == ["fault", argv[0]] })
         else { return "" }
         let typed = argv.map { Escape.shell($0) }.joined(separator: " ")
@@ -124,8 +124,8 @@ public struct ArgumentParser: Sendable {
 
     /// Replaces a former command name at the start of the arguments with the current name.
     private func resolvingAlias(
-        _ argv: [String],
-        _ warn: (String) -> Void
+        in argv: [String],
+        warn: (String) -> Void
     ) -> (words: [String], alias: String?) {
         for spec in self.commands {
             for name in spec.formerNames {
@@ -177,7 +177,7 @@ public struct ArgumentParser: Sendable {
             let known = spec.shownOptions.map(\.name) + ["--help"]
             throw UsageError(
                 "\"atoll \(spec.name)\" has no option \"\(name)\"",
-                hint: self.didYouMean(name, known)
+                hint: self.didYouMean(name, among: known)
                     + "\"atoll \(spec.name) --help\" lists its options."
             )
         }
@@ -220,8 +220,8 @@ public struct ArgumentParser: Sendable {
         }
     }
 
-    private func didYouMean(_ word: String, _ known: [String], prefix: String = "") -> String {
-        guard let near = Suggestion.nearest(to: word, among: known) else { return "" }
+    private func didYouMean(_ word: String, among known: [String], prefix: String = "") -> String {
+        guard let near = SpellingSuggestion.nearest(to: word, among: known) else { return "" }
         return "Did you mean \"\(prefix)\(near)\"? "
     }
 }

@@ -101,24 +101,24 @@ extension [CommandSpec] {
     var shown: Self { self.filter { !$0.isInternal } }
 
     /// Returns a noun's subcommands.
-    func verbs(of noun: String) -> Self { self.filter { $0.path[0] == noun && $0.path.count > 1 } }
+    func subcommands(of noun: String) -> Self { self.filter { $0.path[0] == noun && $0.path.count > 1 } }
 
     /// Advice for a word that is not a command, ready to precede another sentence; may be empty.
-    func suggestion(for word: String) -> String {
-        if let advice = Self.advice(for: word) { return advice + "\n  " }
+    func suggestCommand(for word: String) -> String {
+        if let advice = Self.hintForMissingCommand(word) { return advice + "\n  " }
         let synonyms = [
             "start": "up", "stop": "down", "pause": "fault pause-replication",
             "outage": "fault region-down", "story": "demo", "stories": "demo",
         ]
         let exactMatches = self.shown.filter { $0.verb == word || $0.formerNames.contains(word) }
-        let near = synonyms[word] ?? Suggestion.nearest(to: word, among: self.nouns + ["help"])
+        let near = synonyms[word] ?? SpellingSuggestion.nearest(to: word, among: self.nouns + ["help"])
         let names = exactMatches.isEmpty ? near.map { [$0] } ?? [] : exactMatches.map(\.name)
         let list = names.map { "\"\($0)\"" }.joined(separator: " or ")
         return list.isEmpty ? "" : "Did you mean \(list)? "
     }
 
     /// Explains how to do a task that has no command of its own.
-    private static func advice(for word: String) -> String? {
+    private static func hintForMissingCommand(_ word: String) -> String? {
         let lines: [String]
         switch word {
         case "log", "logs":
@@ -171,7 +171,7 @@ extension CommandSpec {
     }
 
     private init(lines: ArraySlice<Substring>) {
-        let head = Self.entry(lines[lines.startIndex])
+        let head = Self.parseSpecLine(lines[lines.startIndex])
         self.init(path: head.words, summary: head.text, isInternal: head.isInternal)
         for line in lines.dropFirst() {
             switch line.first {
@@ -183,22 +183,22 @@ extension CommandSpec {
                         purpose: String(parts[1].dropFirst())
                     )
                 )
-            case "~": self.add(former: String(line.dropFirst(2)))
+            case "~": self.addFormerName(String(line.dropFirst(2)))
             case "=": self.exitStatuses.append(String(line.dropFirst(2)))
-            default: self.add(Self.entry(line))
+            default: self.addArgument(Self.parseSpecLine(line))
             }
         }
     }
 
-    private mutating func add(former name: String) {
+    private mutating func addFormerName(_ name: String) {
         guard name.first == "-" else { return self.formerNames.append(name) }
         self.options[self.options.count - 1].formerNames.append(name)
     }
 
-    private typealias Entry = (words: [String], text: String, isInternal: Bool)
+    private typealias SpecLine = (words: [String], text: String, isInternal: Bool)
 
     /// Splits a line at its first colon into names and a description.
-    private static func entry(_ line: Substring) -> Entry {
+    private static func parseSpecLine(_ line: Substring) -> SpecLine {
         let parts = line.split(separator: ":", maxSplits: 1)
         let isInternal = line.first == "("
         let words = isInternal ? parts[0].dropFirst().dropLast() : parts[0]
@@ -206,7 +206,7 @@ extension CommandSpec {
         return (words.split(separator: " ").map(String.init), text, isInternal)
     }
 
-    private mutating func add(_ entry: Entry) {
+    private mutating func addArgument(_ entry: SpecLine) {
         let name = entry.words[0]
         guard name != "--" else {
             self.runsProgram = true

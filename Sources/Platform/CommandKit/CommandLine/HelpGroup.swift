@@ -65,7 +65,7 @@ struct HelpGroup {
     ]
 
     /// All groups, followed by one for any of `commands` that no group names.
-    static func covering(_ commands: [CommandSpec]) -> [HelpGroup] {
+    static func allGroups(for commands: [CommandSpec]) -> [HelpGroup] {
         let grouped = Set(self.all.flatMap(\.words))
         let rest = commands.nouns.filter { !grouped.contains($0) }
         return self.all + (rest.isEmpty ? [] : [HelpGroup(heading: "Other", others: rest)])

@@ -19,30 +19,30 @@ public struct HelpText {
     }
 
     /// Help for one command, for a noun such as `fault`, or for everything.
-    public func text(for path: [String], isFull: Bool = false) throws(UsageError) -> String {
+    public func render(for path: [String], isFull: Bool = false) throws(UsageError) -> String {
         guard let noun = path.first else {
             return isFull ? self.index : self.overview
         }
-        let verbs = path.count == 1 ? self.commands.verbs(of: noun) : []
+        let verbs = path.count == 1 ? self.commands.subcommands(of: noun) : []
         if let spec = self.commands.first(where: { $0.path == path }),
             verbs.isEmpty || !spec.isInternal
         {
-            return isFull ? self.page(spec, verbs) : self.briefPage(spec, verbs)
+            return isFull ? self.renderPage(spec, subcommands: verbs) : self.renderBriefPage(spec, subcommands: verbs)
         }
         if let first = verbs.first {
-            return self.list(self.commands.filter { $0.name == noun + "s" } + verbs)
+            return self.renderCommandList(self.commands.filter { $0.name == noun + "s" } + verbs)
                 + "\n\"atoll \(first.name) --help\" shows a command's options.\n"
         }
         let word = path.joined(separator: " ")
         throw UsageError(
             "unknown command \"\(word)\"",
-            hint: self.commands.suggestion(for: word) + "\"atoll help\" lists all commands."
+            hint: self.commands.suggestCommand(for: word) + "\"atoll help\" lists all commands."
         )
     }
 
     /// The text of `atoll --help`, which names every command on one screen.
     private var overview: String {
-        let groups = HelpGroup.covering(self.commands)
+        let groups = HelpGroup.allGroups(for: self.commands)
         let nameWidth = groups.flatMap(\.featured).map(\.name.count).max() ?? 0
         var text = "\(self.style.bold("atoll")): \(Self.purpose)\n\n"
         for group in groups {
@@ -62,24 +62,24 @@ public struct HelpText {
     private var index: String {
         let shown = self.commands.shown
         var text = ""
-        for group in HelpGroup.covering(self.commands) {
+        for group in HelpGroup.allGroups(for: self.commands) {
             let members = group.words.flatMap { word in shown.filter { $0.path[0] == word } }
             guard !members.isEmpty else { continue }
-            text += self.style.bold(group.heading + ":") + "\n" + self.list(members) + "\n"
+            text += self.style.bold(group.heading + ":") + "\n" + self.renderCommandList(members) + "\n"
         }
         return text + "\"atoll help COMMAND\" shows a command's options and examples.\n"
     }
 
-    private func list(_ commands: [CommandSpec]) -> String {
-        self.table(commands.map { ($0.synopsis, $0.summary) })
+    private func renderCommandList(_ commands: [CommandSpec]) -> String {
+        self.renderTable(commands.map { ($0.synopsis, $0.summary) })
     }
 
     // MARK: One command
 
     /// The page, or as much of it as fits.
-    private func briefPage(_ spec: CommandSpec, _ verbs: [CommandSpec]) -> String {
+    private func renderBriefPage(_ spec: CommandSpec, subcommands verbs: [CommandSpec]) -> String {
         var brief = spec
-        var text = self.page(spec, verbs)
+        var text = self.renderPage(spec, subcommands: verbs)
         var explained = spec.shownOptions.count
         while text.count(where: { $0 == "\n" }) > Self.screenRows, explained > 0 {
             if brief.examples.count > 3 || !brief.exitStatuses.isEmpty {
@@ -89,30 +89,30 @@ public struct HelpText {
             }
             brief.options = Array(spec.shownOptions.prefix(explained))
             text =
-                self.page(brief, verbs, naming: spec.shownOptions.dropFirst(explained).map(\.name))
+                self.renderPage(brief, subcommands: verbs, moreOptions: spec.shownOptions.dropFirst(explained).map(\.name))
                 + "\n\"atoll help \(spec.name)\" shows the full help.\n"
         }
         return text
     }
 
-    private func page(_ spec: CommandSpec, _ verbs: [CommandSpec], naming more: [String] = [])
+    private func renderPage(_ spec: CommandSpec, subcommands verbs: [CommandSpec], moreOptions more: [String] = [])
         -> String
     {
-        func section(_ title: String, _ body: String) -> String {
+        func renderSection(_ title: String, _ body: String) -> String {
             body.isEmpty ? "" : "\n\(title):\n" + body
         }
-        let title = ReportTable.wrapped("atoll \(spec.name): \(spec.summary)", at: self.width)
-        let options = self.table(spec.shownOptions.map { ($0.synopsis, $0.help) })
+        let title = ReportTable.wrapText("atoll \(spec.name): \(spec.summary)", at: self.width)
+        let options = self.renderTable(spec.shownOptions.map { ($0.synopsis, $0.help) })
         return title.map { self.style.bold($0) + "\n" }.joined() + "\nusage: \(spec.usage)\n"
-            + self.table(spec.positionals.map { ($0.name, $0.help) })
-            + section("options", options + self.wrappedList(more))
-            + section("examples", self.examples(spec.examples))
-            + section("exit status", self.table(spec.exitStatuses.enumerated().map { ("\($0)", $1) }))
-            + section("subcommands", self.list(verbs))
+            + self.renderTable(spec.positionals.map { ($0.name, $0.help) })
+            + renderSection("options", options + self.renderWrappedList(more))
+            + renderSection("examples", self.renderExamples(spec.examples))
+            + renderSection("exit status", self.renderTable(spec.exitStatuses.enumerated().map { ("\($0)", $1) }))
+            + renderSection("subcommands", self.renderCommandList(verbs))
     }
 
     /// Renders examples without wrapping, so that they can be copied.
-    private func examples(_ examples: [CommandSpec.Example]) -> String {
+    private func renderExamples(_ examples: [CommandSpec.Example]) -> String {
         let widest = examples.map(\.line.count).max() ?? 0
         let isAligned = examples.allSatisfy { widest + $0.purpose.count + 6 <= self.width }
         return examples.map { example in
@@ -125,14 +125,14 @@ public struct HelpText {
         }.joined()
     }
 
-    private func table(_ rows: [(String, String)]) -> String {
+    private func renderTable(_ rows: [(String, String)]) -> String {
         var table = ReportTable(indent: 2)
         for (name, help) in rows { table.addRow([.plain(name), .plain(help)]) }
         return table.rendered(self.style)
     }
 
-    private func wrappedList(_ words: [String]) -> String {
-        ReportTable.wrapped(words.joined(separator: " "), at: min(self.width, 80) - 2).map {
+    private func renderWrappedList(_ words: [String]) -> String {
+        ReportTable.wrapText(words.joined(separator: " "), at: min(self.width, 80) - 2).map {
             "  \($0)\n"
         }
         .joined()

@@ -30,24 +30,24 @@ public struct ShellCompletion {
         let spec = self.commands.filter { before.starts(with: $0.path) }
             .max { $0.path.count < $1.path.count }
         let all =
-            self.commandNames(after: before)
-            + (spec.map { self.arguments(of: $0, before, isOption: begun.first == "-") } ?? [])
+            self.completeCommandNames(after: before)
+            + (spec.map { self.completeArguments(of: $0, after: before, isOption: begun.first == "-") } ?? [])
         return all.filter { $0.word.hasPrefix(begun) }
     }
 
-    private func commandNames(after words: [String]) -> [Candidate] {
+    private func completeCommandNames(after words: [String]) -> [Candidate] {
         guard words.count < 2 else { return [] }
         if let noun = words.first {
-            return self.commands.verbs(of: noun).map { Candidate(word: $0.verb, help: $0.summary) }
+            return self.commands.subcommands(of: noun).map { Candidate(word: $0.verb, help: $0.summary) }
         }
         return self.commands.nouns.map { noun in
-            let verbs = self.commands.verbs(of: noun).map(\.verb).joined(separator: ", ")
+            let verbs = self.commands.subcommands(of: noun).map(\.verb).joined(separator: ", ")
             let own = self.commands.first { $0.name == noun }
             return Candidate(word: noun, help: own?.summary ?? verbs)
         }
     }
 
-    private func arguments(of spec: CommandSpec, _ words: [String], isOption: Bool) -> [Candidate] {
+    private func completeArguments(of spec: CommandSpec, after words: [String], isOption: Bool) -> [Candidate] {
         var positionals = spec.positionals[...]
         var awaited: String?
         for word in words.dropFirst(spec.path.count) {

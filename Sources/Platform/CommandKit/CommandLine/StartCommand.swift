@@ -10,16 +10,16 @@ public struct StartCommand: Sendable {
 
     public init(_ command: ParsedCommand) { self.command = command }
 
-    public var isFresh: Bool { self.command.has("--fresh") }
+    public var isFresh: Bool { self.command.hasOption("--fresh") }
 
     /// The `atoll local` command line that became this `atoll up`, if there was one.
-    public var localCommand: String? { self.command.value("--local-command") }
+    public var localCommand: String? { self.command.optionValue("--local-command") }
 
     /// The lines that launchers of DynamoDB Local wait for.
-    public var localBanner: String? { self.command.value("--local-banner") }
+    public var localBanner: String? { self.command.optionValue("--local-banner") }
 
     /// Whether a parent process started this one and is waiting until it serves.
-    public var isDetached: Bool { self.command.has("--detached") }
+    public var isDetached: Bool { self.command.hasOption("--detached") }
 
     /// The arguments for the background process.
     public var detachedArguments: [String] {
@@ -44,8 +44,8 @@ public struct StartCommand: Sendable {
             "--replication", "--time", "--global-endpoint", "--listen", "--api-listen", "--traces",
             "--trace-share",
         ]
-        .flatMap { name in self.command.value(name).map { [name, $0] } ?? [] }
-            + ["--attach", "--immediate"].filter(self.command.has)
+        .flatMap { name in self.command.optionValue(name).map { [name, $0] } ?? [] }
+            + ["--attach", "--immediate"].filter(self.command.hasOption)
     }
 
     private var arguments: [String] {
@@ -62,7 +62,7 @@ public struct StartCommand: Sendable {
     ///   - left: options that it is to go without.
     ///   - added: options that it gets, in place of those of the same names.
     /// - Returns: `atoll up ./mine.yaml --port-offset 1000`.
-    public func line(
+    public func commandLine(
         without left: [String] = [],
         adding added: [(name: String, value: String)] = []
     ) -> String {
@@ -71,7 +71,7 @@ public struct StartCommand: Sendable {
         other.command.options.removeAll { option in
             left.contains(option.name) || added.contains { $0.name == option.name }
                 // A recording is never written over.
-                || (option.name == "--record" && !Recording(option.value).parts.isEmpty)
+                || (option.name == "--record" && !HistoryRecordingFiles(option.value).parts.isEmpty)
         }
         for index in other.command.options.indices
         where other.command.options[index].name == "--detached" {
@@ -83,6 +83,6 @@ public struct StartCommand: Sendable {
 
     /// This command line with `--fresh`.
     public var freshStartLine: String {
-        self.line(without: Self.dataResetOptions, adding: [("--fresh", "")])
+        self.commandLine(without: Self.dataResetOptions, adding: [("--fresh", "")])
     }
 }

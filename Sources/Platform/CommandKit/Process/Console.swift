@@ -4,7 +4,7 @@ import UserText
 
 /// Prints results to standard output, and errors and progress to standard error.
 ///
-/// All text passes through `Escape.output`, except that of ``printVerbatim(_:)``.
+/// All text passes through `Escape.sanitizeOutput`, except that of ``printVerbatim(_:)``.
 public struct Console: Sendable {
     public var style: TextStyle
     public var errorStyle: TextStyle
@@ -14,13 +14,13 @@ public struct Console: Sendable {
         let allowsColor = getenv("NO_COLOR").map { $0.pointee == 0 } ?? true
         self.style = TextStyle(
             isColored: allowsColor && isatty(STDOUT_FILENO) == 1,
-            width: Self.width(of: STDOUT_FILENO)
+            width: Self.terminalWidth(of: STDOUT_FILENO)
         )
         self.errorStyle = TextStyle(isColored: allowsColor && isatty(STDERR_FILENO) == 1)
     }
 
     /// Returns a terminal's width in columns; nil if it is unknown or the file is not a terminal.
-    private static func width(of file: Int32) -> Int? {
+    private static func terminalWidth(of file: Int32) -> Int? {
         var size = winsize()
         guard ioctl(file, UInt(TIOCGWINSZ), &size) == 0, size.ws_col > 0 else { return nil }
         return Int(size.ws_col)
@@ -29,7 +29,7 @@ public struct Console: Sendable {
     /// Prints to standard output; returns false and sets `errno` on failure, as behind `| head`.
     @discardableResult
     public func print(_ text: String) -> Bool {
-        self.printVerbatim(Escape.output(text, style: self.style))
+        self.printVerbatim(Escape.sanitizeOutput(text, style: self.style))
     }
 
     /// Prints cursor movements, CI annotations or text for another program, without escaping.
@@ -47,13 +47,13 @@ public struct Console: Sendable {
     private nonisolated(unsafe) static var outputErrno: Int32 = 0
 
     /// Returns the final exit code, turning success into failure if output was lost.
-    public func exitCode(after code: Int32) -> Int32 {
+    public func finalExitCode(for code: Int32) -> Int32 {
         guard code == ExitCode.success, Self.outputErrno != 0 else { return code }
-        self.error("standard output: \(String(cString: strerror(Self.outputErrno)))")
+        self.printError("standard output: \(String(cString: strerror(Self.outputErrno)))")
         return ExitCode.failed
     }
 
-    public func print(_ json: JSONValue) { self.print(json.pretty() + "\n") }
+    public func print(_ json: JSONValue) { self.print(json.prettyPrinted() + "\n") }
 
     /// Prints JSON if the command has `--json`, and text otherwise.
     public func print(
@@ -61,7 +61,7 @@ public struct Console: Sendable {
         for command: ParsedCommand,
         or text: @autoclosure () -> String
     ) {
-        self.print(command.has("--json") ? json.pretty() + "\n" : text())
+        self.print(command.hasOption("--json") ? json.prettyPrinted() + "\n" : text())
     }
 
     /// Erases the progress line, if standard output is a terminal.
@@ -71,13 +71,13 @@ public struct Console: Sendable {
 
     /// Prints to standard error.
     public func printToStandardError(_ text: String) {
-        Files.write(Array(Escape.output(text, style: self.errorStyle).utf8), to: STDERR_FILENO)
+        Files.write(Array(Escape.sanitizeOutput(text, style: self.errorStyle).utf8), to: STDERR_FILENO)
     }
 
     /// Prints `atoll: message` to standard error, followed by what to do next.
-    public func error(_ message: String, hint: String = "") {
+    public func printError(_ message: String, hint: String = "") {
         let text = message + "\n" + (hint.isEmpty ? "" : "  \(hint)\n")
-        self.printToStandardError(self.errorStyle.red("atoll: ") + Escape.output(text))
+        self.printToStandardError(self.errorStyle.red("atoll: ") + Escape.sanitizeOutput(text))
     }
 }
 

@@ -27,7 +27,8 @@ public struct FileError: Error, Equatable, Sendable, CustomStringConvertible {
 
 /// The few file operations that commands need, without Foundation.
 ///
-/// `exists`, `size`, `read`, `names` and `absolute` also accept the paths of `BuiltInFiles`.
+/// `exists`, `size`, `read`, `entryNames` and `absolutePath` also accept the paths of
+/// `BuiltInFiles`.
 public enum Files {
     public static func exists(_ path: String) -> Bool {
         BuiltInFiles.contains(path) || access(path, F_OK) == 0
@@ -46,7 +47,7 @@ public enum Files {
     }
 
     /// Returns a path's parent directory.
-    public static func directory(of path: String) -> String {
+    public static func parentDirectory(of path: String) -> String {
         guard let slash = path.lastIndex(of: "/") else { return "." }
         return slash == path.startIndex ? "/" : String(path[..<slash])
     }
@@ -73,12 +74,12 @@ public enum Files {
     /// The whole file.
     public static func read(_ path: String) throws(FileError) -> [UInt8] {
         if let bytes = BuiltInFiles.bytes(at: path) { return bytes }
-        guard let bytes = fileBytes(path) else { throw FileError("read", path) }
+        guard let bytes = readFileBytes(path) else { throw FileError("read", path) }
         return bytes
     }
 
     /// At most the last `limit` bytes of a file; nothing when it cannot be read.
-    public static func tail(_ path: String, limit: Int) -> [UInt8] {
+    public static func readTail(_ path: String, limit: Int) -> [UInt8] {
         let file = open(path, O_RDONLY | O_CLOEXEC)
         guard file >= 0 else { return [] }
         defer { close(file) }
@@ -95,20 +96,20 @@ public enum Files {
     public static func lastLine(_ path: String, after size: Int = 0) -> String? {
         let written = self.size(path) - size
         guard written > 0 else { return nil }
-        let text = String(decoding: self.tail(path, limit: min(written, 4_096)), as: UTF8.self)
+        let text = String(decoding: self.readTail(path, limit: min(written, 4_096)), as: UTF8.self)
         return text.split(separator: "\n").last { $0.first != " " }.map(String.init)
     }
 
     /// Replaces a file atomically, or writes directly to a special file such as a pipe.
     public static func write(_ bytes: [UInt8], to path: String) throws(FileError) {
-        try self.replace(path, by: bytes, syncs: false)
+        try self.replaceAtomically(path, by: bytes, syncs: false)
     }
 
     /// Replaces a file and syncs it; unchanged contents are not rewritten and need no free space.
     public static func writeDurably(_ bytes: [UInt8], to path: String) throws(FileError) {
         guard (try? self.read(path)) != bytes else { return }
-        try self.replace(path, by: bytes, syncs: true)
-        try self.sync(self.directory(of: path))
+        try self.replaceAtomically(path, by: bytes, syncs: true)
+        try self.sync(self.parentDirectory(of: path))
     }
 
     /// Makes a file's contents, or a directory's entries, survive a power cut.
@@ -122,16 +123,16 @@ public enum Files {
     /// Syncs a file, or a directory and everything in it.
     public static func syncTree(_ path: String) throws(FileError) {
         if self.isDirectory(path) {
-            for name in self.names(in: path) { try self.syncTree(path + "/" + name) }
+            for name in self.entryNames(in: path) { try self.syncTree(path + "/" + name) }
         }
         try self.sync(path)
     }
 
-    private static func replace(_ path: String, by bytes: [UInt8], syncs: Bool) throws(FileError) {
+    private static func replaceAtomically(_ path: String, by bytes: [UInt8], syncs: Bool) throws(FileError) {
         let path = self.resolvingSymlinks(path)
         var status = stat()
         if stat(path, &status) == 0, status.st_mode & S_IFMT != S_IFREG {
-            return try self.write(bytes, into: path)
+            return try self.writeInPlace(bytes, to: path)
         }
         let temporary = path + ".new"
         let file = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o644)
@@ -153,7 +154,7 @@ public enum Files {
     /// Creates a file atomically.
     ///
     /// - Returns: false if the file exists, in which case it is unchanged.
-    public static func create(_ bytes: [UInt8], at path: String) throws(FileError) -> Bool {
+    public static func createIfAbsent(_ bytes: [UInt8], at path: String) throws(FileError) -> Bool {
         let temporary = "\(path).\(getpid())"
         try self.write(bytes, to: temporary)
         defer { unlink(temporary) }
@@ -162,7 +163,7 @@ public enum Files {
         return false
     }
 
-    private static func write(_ bytes: [UInt8], into path: String) throws(FileError) {
+    private static func writeInPlace(_ bytes: [UInt8], to path: String) throws(FileError) {
         let file = open(path, O_WRONLY | O_CLOEXEC)
         guard file >= 0 else { throw FileError("write", path) }
         defer { close(file) }
@@ -218,7 +219,7 @@ public enum Files {
         var status = stat()
         guard lstat(path, &status) == 0 else { return }
         if status.st_mode & S_IFMT == S_IFDIR {
-            for name in self.names(in: path) { try self.remove(path + "/" + name) }
+            for name in self.entryNames(in: path) { try self.remove(path + "/" + name) }
             guard rmdir(path) == 0 else { throw FileError("delete", path) }
         } else {
             guard unlink(path) == 0 || errno == ENOENT else { throw FileError("delete", path) }
@@ -226,8 +227,8 @@ public enum Files {
     }
 
     /// Returns a directory's sorted entries; empty if it is unreadable.
-    public static func names(in directory: String) -> [String] {
-        (BuiltInFiles.names(in: directory) + directoryEntries(directory)).sorted()
+    public static func entryNames(in directory: String) -> [String] {
+        (BuiltInFiles.fileNames(in: directory) + directoryEntries(directory)).sorted()
     }
 
     /// Returns the canonical path of an existing file, or else the path unchanged.
@@ -244,7 +245,7 @@ public enum Files {
     }
 
     /// The path from the root directory, for processes that may run elsewhere.
-    public static func absolute(_ path: String) -> String {
+    public static func absolutePath(_ path: String) -> String {
         path.hasPrefix("/") || BuiltInFiles.contains(path)
             ? path : self.currentDirectory + "/" + path
     }

@@ -16,7 +16,7 @@ import Glibc
     }
 
     /// Starts asynchronous work beside the caller; plain `Task { }` would leave the loop's thread.
-    public static func start(_ body: @escaping @MainLoop () async -> Void) {
+    public static func startTask(_ body: @escaping @MainLoop () async -> Void) {
         Task(executorPreference: MainLoop.shared.executor) { await body() }
     }
 
@@ -37,8 +37,8 @@ import Glibc
         _ body: @escaping @MainLoop (EventLoop) async -> Result
     ) throws(ClusterError) -> Result {
         let executor = MainLoop.shared.executor
-        executor.claim()
-        defer { executor.release() }
+        executor.bindToCurrentThread()
+        defer { executor.unbindFromThread() }
         // Safe because the executor runs every job on the thread that is in this function.
         nonisolated(unsafe) let loop: EventLoop
         do throws(LoopError) {
@@ -47,16 +47,16 @@ import Glibc
             throw ClusterError(error)
         }
         nonisolated(unsafe) var result: Result?
-        loop.onTurnEnd = { executor.drain() }
-        MainLoop.start {
+        loop.onTurnEnd = { executor.runQueuedJobs() }
+        MainLoop.startTask {
             result = await body(loop)
             loop.stop()
         }
         // A loop with nothing to wait for returns at once, without ending a turn.
-        executor.drain()
+        executor.runQueuedJobs()
         while result == nil {
             loop.run()
-            let hasAdvanced = executor.drain()
+            let hasAdvanced = executor.runQueuedJobs()
             precondition(result != nil || hasAdvanced, "the task waits for nothing")
         }
         guard let result else { preconditionFailure("unreachable: the loop above has a result") }
@@ -82,13 +82,12 @@ extension MainLoop {
     }
 }
 
-/// Runs jobs on the thread of a loop, when the loop says so.
+/// Runs jobs on an event loop's thread, at the end of each loop iteration.
 ///
-/// It is the actor's executor and the tasks' preferred one: a continuation resumes on the latter,
-/// which by default is a pool of threads.
+/// It is both the actor's executor and the tasks' preferred executor, because a continuation
+/// resumes on the latter, which by default is a thread pool.
 ///
-/// @unchecked Sendable: Safe because `enqueue` and `drain` check that they are on the owning
-/// thread.
+/// @unchecked Sendable: Safe because jobs are enqueued and run only on the owning thread.
 private final class LoopExecutor: SerialExecutor, TaskExecutor, @unchecked Sendable {
     private var jobs: [UnownedJob] = []
     private var owner: pthread_t?
@@ -96,12 +95,12 @@ private final class LoopExecutor: SerialExecutor, TaskExecutor, @unchecked Senda
 
     init() { pthread_mutex_init(&self.claimed, nil) }
 
-    func claim() {
+    func bindToCurrentThread() {
         pthread_mutex_lock(&self.claimed)
         self.owner = pthread_self()
     }
 
-    func release() {
+    func unbindFromThread() {
         self.jobs.removeAll()
         self.owner = nil
         pthread_mutex_unlock(&self.claimed)
@@ -114,7 +113,7 @@ private final class LoopExecutor: SerialExecutor, TaskExecutor, @unchecked Senda
 
     /// Runs every job, also those that jobs add; false when there was none.
     @discardableResult
-    func drain() -> Bool {
+    func runQueuedJobs() -> Bool {
         var index = 0
         while index < self.jobs.count {
             let job = self.jobs[index]
@@ -139,7 +138,7 @@ extension EventLoop {
     /// Returns after a time.
     public func sleep(milliseconds: UInt64) async {
         await withCheckedContinuation { continuation in
-            _ = self.timer(afterNanoseconds: milliseconds * 1_000_000) { continuation.resume() }
+            _ = self.startTimer(afterNanoseconds: milliseconds * 1_000_000) { continuation.resume() }
         }
     }
 }

@@ -5,7 +5,7 @@ public enum ProcessTable {
     /// Whether a process exists, is not a zombie, and has the expected start time.
     public static func isAlive(_ pid: Int32, startTime: UInt64? = nil) -> Bool {
         guard pid > 0, kill(pid, 0) == 0 || errno == EPERM else { return false }
-        guard let fields = self.fields(of: pid) else { return true }
+        guard let fields = self.readProcStat(of: pid) else { return true }
         if fields.state == "Z" { return false }
         if let startTime, startTime != 0, let actual = fields.startTime {
             return actual == startTime
@@ -14,10 +14,10 @@ public enum ProcessTable {
     }
 
     /// Ticks since the machine's start at which a process began; zero where `/proc` is absent.
-    public static func startTime(of pid: Int32) -> UInt64 { self.fields(of: pid)?.startTime ?? 0 }
+    public static func startTime(of pid: Int32) -> UInt64 { self.readProcStat(of: pid)?.startTime ?? 0 }
 
     /// Whether the process is stopped by a signal.
-    public static func isStopped(_ pid: Int32) -> Bool { self.fields(of: pid)?.state == "T" }
+    public static func isStopped(_ pid: Int32) -> Bool { self.readProcStat(of: pid)?.state == "T" }
 
     /// The identifier of the machine's current boot.
     public static let bootID: String = {
@@ -25,9 +25,9 @@ public enum ProcessTable {
         return String(decoding: bytes.prefix { $0 > 0x20 }, as: UTF8.self)
     }()
 
-    public static func parent(of pid: Int32) -> Int32? { self.fields(of: pid)?.parent }
+    public static func parent(of pid: Int32) -> Int32? { self.readProcStat(of: pid)?.parent }
 
-    private static func fields(
+    private static func readProcStat(
         of pid: Int32
     ) -> (state: String, parent: Int32?, startTime: UInt64?)? {
         guard let bytes = try? Files.read("/proc/\(pid)/stat") else { return nil }

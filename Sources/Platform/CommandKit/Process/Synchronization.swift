@@ -55,7 +55,7 @@ extension MainLoop {
     /// Runs `body` for all elements concurrently, and returns the results in their order.
     ///
     /// It returns as soon as `limit` opens. The results that are missing then are nil.
-    @MainLoop public static func map<Element: Sendable, Value: Sendable>(
+    @MainLoop public static func concurrentMap<Element: Sendable, Value: Sendable>(
         _ elements: [Element],
         until limit: Latch? = nil,
         _ body: @escaping @MainLoop (Element) async -> Value
@@ -66,7 +66,7 @@ extension MainLoop {
         let done = Latch()
         limit?.onOpen { done.open() }
         for (index, element) in elements.enumerated() {
-            MainLoop.start {
+            MainLoop.startTask {
                 let value = await body(element)
                 guard !done.isOpen else { return }
                 results[index] = .some(value)

@@ -16,7 +16,7 @@ extension TextFile {
     /// Reads a file that holds one JSON value.
     public static func readJSON(_ path: String, limit: InputLimit) throws(ClusterError) -> JSONValue
     {
-        do { return try TextFile(path, limit: limit).json() } catch { throw ClusterError(error) }
+        do { return try TextFile(path, limit: limit).parseJSON() } catch { throw ClusterError(error) }
     }
 }
 
@@ -26,8 +26,8 @@ extension ParsedCommand {
         "--encoding NAME: the file's encoding, such as windows-1252 (default: UTF-8 or UTF-16)"
 
     /// The value of `--encoding`.
-    public func encoding() throws(ClusterError) -> TextEncoding {
-        guard let name = self.value("--encoding") else { return .detected }
+    public func parseEncoding() throws(ClusterError) -> TextEncoding {
+        guard let name = self.optionValue("--encoding") else { return .detected }
         guard let encoding = TextEncoding(name: name) else {
             throw ClusterError(
                 "unknown encoding \(Escape.terminal(name))",

@@ -31,7 +31,7 @@ public enum BoundedMetric: Equatable, Sendable {
 
     public static func + (_ one: Self, _ other: Self) -> Self { one.combined(with: other, by: +) }
 
-    public static func greater(_ one: Self, _ other: Self) -> Self {
+    public static func maximum(_ one: Self, _ other: Self) -> Self {
         one.combined(with: other, by: max)
     }
 
@@ -46,7 +46,7 @@ public enum BoundedMetric: Equatable, Sendable {
     }
 
     /// `12`, `≥ 12`, `≤ 12` or a dash.
-    public func text(_ format: (UInt64) -> String = { "\($0)" }) -> String {
+    public func formatted(_ format: (UInt64) -> String = { "\($0)" }) -> String {
         switch self {
         case .exact(let value): format(value)
         case .atLeast(let value): "≥ " + format(value)

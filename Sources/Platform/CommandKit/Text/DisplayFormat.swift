@@ -4,12 +4,12 @@ public import Primitives
 public enum DisplayFormat {
     /// `70.2 ms`.
     public static func milliseconds(_ value: Nanoseconds) -> String {
-        "\(self.decimal(value, per: 1_000_000)) ms"
+        "\(self.oneDecimalPlace(value, per: 1_000_000)) ms"
     }
 
     /// `0.7 s`.
     public static func seconds(_ value: Nanoseconds) -> String {
-        "\(self.decimal(value, per: 1_000_000_000)) s"
+        "\(self.oneDecimalPlace(value, per: 1_000_000_000)) s"
     }
 
     /// `350 µs`, `70.2 ms`, `12.5 s`, `3m 5s`.
@@ -34,23 +34,23 @@ public enum DisplayFormat {
 
     /// Formats a duration in both AWS time and real time: `20h 0m (72.0 s here)`.
     public static func duration(_ value: Nanoseconds, at time: TimeScale) -> String {
-        let long = self.longDuration(time.unscaled(value))
+        let long = self.longDuration(time.unscaledDuration(value))
         return time == .real ? long : "\(long) (\(self.longDuration(value)) here)"
     }
 
     /// `1 key`, `2 keys`.
-    public static func count(_ value: Int, _ noun: String) -> String {
+    public static func pluralize(_ value: Int, _ noun: String) -> String {
         "\(value) \(noun)\(value == 1 ? "" : "s")"
     }
 
     /// `12,345`.
-    public static func grouped(_ number: some BinaryInteger) -> String {
+    public static func groupThousands(_ number: some BinaryInteger) -> String {
         guard number >= 1_000 else { return "\(number)" }
-        return self.grouped(number / 1_000) + "," + "\(1_000 + number % 1_000)".dropFirst()
+        return self.groupThousands(number / 1_000) + "," + "\(1_000 + number % 1_000)".dropFirst()
     }
 
     /// `93 %`, and 100 only without a miss; nil without reads.
-    public static func hitRate(_ hits: UInt64, _ misses: UInt64) -> String? {
+    public static func hitRate(hits: UInt64, misses: UInt64) -> String? {
         guard hits > 0 || misses > 0 else { return nil }
         return "\(Int(Double(hits) * 100 / (Double(hits) + Double(misses)))) %"
     }
@@ -64,14 +64,14 @@ public enum DisplayFormat {
     public static func bytes(_ value: UInt64) -> String {
         switch value {
         case ..<1_000: "\(value) B"
-        case ..<1_000_000: "\(self.decimal(value, per: 1_000)) kB"
-        case ..<1_000_000_000: "\(self.decimal(value, per: 1_000_000)) MB"
-        default: "\(self.decimal(value, per: 1_000_000_000)) GB"
+        case ..<1_000_000: "\(self.oneDecimalPlace(value, per: 1_000)) kB"
+        case ..<1_000_000_000: "\(self.oneDecimalPlace(value, per: 1_000_000)) MB"
+        default: "\(self.oneDecimalPlace(value, per: 1_000_000_000)) GB"
         }
     }
 
     /// One decimal, rounded.
-    private static func decimal(_ value: UInt64, per scale: UInt64) -> String {
+    private static func oneDecimalPlace(_ value: UInt64, per scale: UInt64) -> String {
         let tenths = (value + scale / 20) / (scale / 10)
         return "\(tenths / 10).\(tenths % 10)"
     }

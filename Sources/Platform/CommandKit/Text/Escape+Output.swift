@@ -6,7 +6,7 @@ extension Escape {
     /// This is the last guard, for text that a caller did not escape. Tabs and line breaks stay, as
     /// do the color codes of `style`. Valid JSON keeps its value, because every character that JSON
     /// may contain gets a JSON escape.
-    public static func output(_ text: String, style: TextStyle = .plain) -> String {
+    public static func sanitizeOutput(_ text: String, style: TextStyle = .plain) -> String {
         let bytes = Array(text.utf8)
         var result: [UInt8] = []
         result.reserveCapacity(bytes.count)
@@ -14,7 +14,7 @@ extension Escape {
         while index < bytes.count {
             let (byte, rest) = (bytes[index], bytes[index...])
             var length = 1
-            if byte == 0x1B, style.isColored, let code = TextStyle.code(startingAt: rest) {
+            if byte == 0x1B, style.isColored, let code = TextStyle.colorCode(startingAt: rest) {
                 length = code.utf8.count
                 isColorSet = code != TextStyle.reset
                 result += code.utf8
@@ -26,10 +26,10 @@ extension Escape {
             } else if (0x21...0x7E).contains(byte) {
                 let isCommand =
                     byte == UInt8(ascii: ":")
-                    ? isIndentation && self.isWorkflowCommand(rest)
-                    : byte == UInt8(ascii: "#") && self.isLoggingCommand(rest)
+                    ? isIndentation && self.isGitHubWorkflowCommand(rest)
+                    : byte == UInt8(ascii: "#") && self.isCILoggingCommand(rest)
                 if isCommand {
-                    result += self.inJSON(.init(byte)).utf8
+                    result += self.jsonEscapeSequence(for: .init(byte)).utf8
                 } else {
                     result.append(byte)
                 }
@@ -37,7 +37,7 @@ extension Escape {
             } else {
                 length = max(1, (~byte).leadingZeroBitCount)
                 let text = String(decoding: rest.prefix(length), as: UTF8.self)
-                result += self.controls(text).utf8
+                result += self.controlCharacters(in: text).utf8
                 isIndentation = isIndentation && text.allSatisfy(\.isWhitespace)
             }
             index += length
@@ -49,31 +49,31 @@ extension Escape {
     /// Escapes the characters that move the cursor or reorder text, including tabs and line breaks.
     ///
     /// Unlike `terminal`, it keeps the joiners that emoji and some scripts need.
-    static func controls(_ text: String) -> String {
+    static func controlCharacters(in text: String) -> String {
         guard !text.utf8.allSatisfy({ (0x20...0x7E).contains($0) }) else { return text }
         return text.unicodeScalars.reduce(into: "") { result, scalar in
             switch scalar.value {
             case ..<0x20: result += self.terminal(String(scalar))
-            case 0x7F...0x9F, 0x2028...0x202E, 0x2066...0x2069: result += self.inJSON(scalar)
+            case 0x7F...0x9F, 0x2028...0x202E, 0x2066...0x2069: result += self.jsonEscapeSequence(for: scalar)
             default: result.unicodeScalars.append(scalar)
             }
         }
     }
 
-    private static func inJSON(_ scalar: Unicode.Scalar) -> String {
+    private static func jsonEscapeSequence(for scalar: Unicode.Scalar) -> String {
         let digits = String(scalar.value, radix: 16)
         return "\\u" + String(repeating: "0", count: 4 - digits.count) + digits
     }
 
     /// Matches `::name …::` of GitHub Actions, but not an IPv6 address such as `::1`.
-    private static func isWorkflowCommand(_ text: ArraySlice<UInt8>) -> Bool {
+    private static func isGitHubWorkflowCommand(_ text: ArraySlice<UInt8>) -> Bool {
         guard text.starts(with: "::".utf8) else { return false }
         let rest = text.dropFirst(2).prefix { $0 != 0x0A }
         return zip(rest, rest.dropFirst()).contains { $0 == UInt8(ascii: ":") && $1 == $0 }
     }
 
     /// Matches the commands that GitHub Actions, Azure Pipelines and TeamCity find within a line.
-    private static func isLoggingCommand(_ text: ArraySlice<UInt8>) -> Bool {
+    private static func isCILoggingCommand(_ text: ArraySlice<UInt8>) -> Bool {
         ["##[", "##vso[", "##teamcity["].contains { text.starts(with: $0.utf8) }
     }
 }

@@ -13,11 +13,11 @@ public struct TextStyle: Sendable {
 
     public static let plain = TextStyle(isColored: false)
 
-    public func bold(_ text: String) -> String { self.wrap(text, "1") }
-    public func dim(_ text: String) -> String { self.wrap(text, "2") }
-    public func red(_ text: String) -> String { self.wrap(text, "31") }
-    public func green(_ text: String) -> String { self.wrap(text, "32") }
-    public func yellow(_ text: String) -> String { self.wrap(text, "33") }
+    public func bold(_ text: String) -> String { self.applyColor(to: text, code: "1") }
+    public func dim(_ text: String) -> String { self.applyColor(to: text, code: "2") }
+    public func red(_ text: String) -> String { self.applyColor(to: text, code: "31") }
+    public func green(_ text: String) -> String { self.applyColor(to: text, code: "32") }
+    public func yellow(_ text: String) -> String { self.applyColor(to: text, code: "33") }
 
     /// Returns the text without color codes.
     public static func plainText(_ text: String) -> String {
@@ -31,11 +31,11 @@ public struct TextStyle: Sendable {
     private static let codes = ["0", "1", "2", "31", "32", "33"].map { "\u{1B}[\($0)m" }
 
     /// Returns the color code at the start of `bytes`, if it is one that a style writes.
-    static func code(startingAt bytes: ArraySlice<UInt8>) -> String? {
+    static func colorCode(startingAt bytes: ArraySlice<UInt8>) -> String? {
         self.codes.first { bytes.starts(with: $0.utf8) }
     }
 
-    private func wrap(_ text: String, _ code: String) -> String {
+    private func applyColor(to text: String, code: String) -> String {
         self.isColored && !text.isEmpty ? "\u{1B}[\(code)m\(text)\(Self.reset)" : text
     }
 }
@@ -50,7 +50,7 @@ public struct TableCell: Equatable, Sendable {
     fileprivate let isNumber: Bool
 
     private init(text: String, tone: Tone = .plain, isNumber: Bool = false) {
-        (self.text, self.tone, self.isNumber) = (Escape.controls(text), tone, isNumber)
+        (self.text, self.tone, self.isNumber) = (Escape.controlCharacters(in: text), tone, isNumber)
     }
 
     public static func plain(_ text: String) -> Self { Self(text: text) }
@@ -64,7 +64,7 @@ public struct TableCell: Equatable, Sendable {
     public static func bad(_ text: String) -> Self { Self(text: text, tone: .bad) }
     public static func dim(_ text: String) -> Self { Self(text: text, tone: .dim) }
 
-    fileprivate func styled(_ text: String, _ style: TextStyle) -> String {
+    fileprivate func applyTone(to text: String, style: TextStyle) -> String {
         switch self.tone {
         case .plain: text
         case .good: style.green(text)
@@ -111,8 +111,8 @@ public struct ReportTable: Sendable {
     /// The table as lines, each ended by a newline and without trailing blanks.
     public func rendered(_ style: TextStyle) -> String {
         var columns = self.columns
-        if let width = style.width { self.fit(&columns, into: width - self.indent) }
-        return self.rows.map { self.lines(of: $0, columns, style) }.joined()
+        if let width = style.width { self.fitColumns(&columns, into: width - self.indent) }
+        return self.rows.map { self.renderRow($0, columns: columns, style: style) }.joined()
     }
 
     // MARK: Columns
@@ -134,19 +134,19 @@ public struct ReportTable: Sendable {
             let cells = self.rows.filter { index < $0.count }.map { $0[index] }
             return Column(
                 index: index,
-                width: cells.map { CellText.columns(of: $0.text) }.max() ?? 0,
+                width: cells.map { TerminalText.displayWidth(of: $0.text) }.max() ?? 0,
                 isNumber: cells.contains(where: \.isNumber)
             )
         }
     }
 
-    private func excess(_ columns: [Column], over width: Int) -> Int {
+    private func excessWidth(of columns: [Column], over width: Int) -> Int {
         columns.reduce(0) { $0 + $1.width } + self.gap * (columns.count - 1) - width
     }
 
-    private func fit(_ columns: inout [Column], into width: Int) {
+    private func fitColumns(_ columns: inout [Column], into width: Int) {
         for rule in self.shrinkRules {
-            let excess = self.excess(columns, over: width)
+            let excess = self.excessWidth(of: columns, over: width)
             guard excess > 0 else { return }
             switch rule {
             case .drop(let heading): columns.removeAll { self.heading(of: $0) == heading }
@@ -161,13 +161,13 @@ public struct ReportTable: Sendable {
         // Wrap a final text column; otherwise truncate the widest texts, then drop the last
         // columns.
         if let last = columns.last, !last.isNumber {
-            let room = last.width - self.excess(columns, over: width)
+            let room = last.width - self.excessWidth(of: columns, over: width)
             if room < last.width, room >= Self.wrappedWidthMin {
                 columns[columns.count - 1].width = room
                 columns[columns.count - 1].isWrapped = true
             }
         }
-        while self.excess(columns, over: width) > 0, !columns.isEmpty {
+        while self.excessWidth(of: columns, over: width) > 0, !columns.isEmpty {
             let texts = columns.indices.filter {
                 !columns[$0].isNumber && columns[$0].width > Self.textWidthMin
             }
@@ -185,25 +185,25 @@ public struct ReportTable: Sendable {
 
     // MARK: Lines
 
-    private func lines(of row: [TableCell], _ columns: [Column], _ style: TextStyle) -> String {
+    private func renderRow(_ row: [TableCell], columns: [Column], style: TextStyle) -> String {
         var text = String(repeating: " ", count: self.indent)
         var start = self.indent
         for (position, column) in columns.enumerated() where column.index < row.count {
             let cell = row[column.index]
             let isLast = position == columns.count - 1 || columns[position + 1].index >= row.count
             if column.isWrapped {
-                let parts = Self.wrapped(cell.text, at: column.width)
+                let parts = Self.wrapText(cell.text, at: column.width)
                 let margin = "\n" + String(repeating: " ", count: start)
-                text += parts.map { cell.styled($0, style) }.joined(separator: margin)
+                text += parts.map { cell.applyTone(to: $0, style: style) }.joined(separator: margin)
                 continue
             }
-            let shown = CellText.truncated(cell.text, to: column.width)
-            let room = column.width - CellText.columns(of: shown)
+            let shown = TerminalText.truncated(cell.text, to: column.width)
+            let room = column.width - TerminalText.displayWidth(of: shown)
             let padding = String(repeating: " ", count: room)
             if column.isNumber {
-                text += padding + cell.styled(shown, style)
+                text += padding + cell.applyTone(to: shown, style: style)
             } else {
-                text += cell.styled(shown, style) + (isLast ? "" : padding)
+                text += cell.applyTone(to: shown, style: style) + (isLast ? "" : padding)
             }
             if !isLast { text += String(repeating: " ", count: self.gap) }
             start += column.width + self.gap
@@ -213,7 +213,7 @@ public struct ReportTable: Sendable {
     }
 
     /// Wraps text at word boundaries, splitting words that are longer than a line.
-    static func wrapped(_ text: String, at width: Int) -> [String] {
+    static func wrapText(_ text: String, at width: Int) -> [String] {
         var lines: [String] = []
         for word in text.split(separator: " ") {
             if let line = lines.last, line.count + 1 + word.count <= width {

@@ -63,7 +63,7 @@ extension NodeAPI {
         }
 
         public struct Throttles: Message {
-            /// The raw values of `CapacityUse` and `ThrottleCause`.
+            /// The raw values of `CapacityKind` and `ThrottleCause`.
             public var use: UInt8 = 0
             public var cause: UInt8 = 0
             public var count: UInt64 = 0

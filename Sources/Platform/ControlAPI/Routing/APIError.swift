@@ -37,6 +37,6 @@ public struct APIError: Error, Equatable, Sendable {
 
     public var json: JSONValue {
         JSONValue(encoding: Body { ($0.error, $0.hint) = (self.message, self.hint) })
-            .adding(self.details)
+            .addingMembers(self.details)
     }
 }

@@ -4,12 +4,12 @@ import JSON
 
 extension Route {
     /// Builds the HTTP request, for callers that send several at once.
-    public func request(
+    public func makeRequest(
         _ request: Request = Request(),
         port: UInt16,
         timeoutMilliseconds: UInt64 = 2_000
     ) -> HTTPClient.Request {
-        let (target, body) = self.encode(request)
+        let (target, body) = self.encodeRequest(request)
         var http = HTTPClient.Request(
             self.method.name,
             target,
@@ -22,7 +22,7 @@ extension Route {
     }
 
     /// Decodes a response; nil if the request failed or the body does not fit the route's type.
-    public func response(_ result: HTTPResult) -> Response? { try? result.okJSON?.decoded() }
+    public func decodeResponse(_ result: HTTPResult) -> Response? { try? result.okJSON?.decoded() }
 }
 
 extension HTTPClient {
@@ -33,7 +33,7 @@ extension HTTPClient {
         port: UInt16,
         timeoutMilliseconds: UInt64 = 2_000
     ) async -> Response? {
-        let request = route.request(request, port: port, timeoutMilliseconds: timeoutMilliseconds)
-        return route.response(await self.send(request))
+        let request = route.makeRequest(request, port: port, timeoutMilliseconds: timeoutMilliseconds)
+        return route.decodeResponse(await self.send(request))
     }
 }

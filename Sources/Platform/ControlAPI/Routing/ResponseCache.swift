@@ -7,11 +7,11 @@ public struct ResponseCache<Request: Message, Response: Codable & Sendable> {
 
     public init(_ route: Route<Request, Response>) { self.route = route }
 
-    /// Returns what ``Route/response(_:)`` would, for a result from `port`.
-    public mutating func response(_ result: HTTPResult, port: UInt16) -> Response? {
+    /// Returns what ``Route/decodeResponse(_:)`` would, for a result from `port`.
+    public mutating func decodeResponse(_ result: HTTPResult, port: UInt16) -> Response? {
         guard case .success(let reply) = result, reply.status == 200 else { return nil }
         if let known = self.latest[port], known.body == reply.body { return known.response }
-        let response = self.route.response(result)
+        let response = self.route.decodeResponse(result)
         self.latest[port] = (reply.body, response)
         return response
     }

@@ -14,7 +14,7 @@ public struct Route<Request: Message, Response: Codable & Sendable>: Sendable {
     public let summary: String
     /// The name of the member that the path carries, and the fixed part before it.
     public let pathParameter: (name: String, prefix: String)?
-    private let shape = LazyShape()
+    private let shape = RequestSchemaCache()
 
     public init(_ method: HTTPMethod, _ path: String, _ summary: String) {
         self.method = method
@@ -30,7 +30,7 @@ public struct Route<Request: Message, Response: Codable & Sendable>: Sendable {
     // MARK: Clients
 
     /// Returns the request target and the body that send `request`.
-    public func encode(_ request: Request) -> (target: String, body: JSONValue?) {
+    public func encodeRequest(_ request: Request) -> (target: String, body: JSONValue?) {
         if Request.self == NoParameters.self, !self.hasBody { return (self.path, nil) }
         let json = JSONValue(encoding: request)
         guard !self.hasBody else { return (self.path, json) }
@@ -38,7 +38,7 @@ public struct Route<Request: Message, Response: Codable & Sendable>: Sendable {
         for member in json.members ?? [] where member.value != .null {
             let text = PercentCoding.encoded(
                 member.value.string ?? member.value.bool.map { $0 ? "1" : "0" }
-                    ?? member.value.pretty()
+                    ?? member.value.prettyPrinted()
             )
             if let parameter = self.pathParameter, parameter.name == member.name {
                 path = parameter.prefix + text
@@ -51,23 +51,23 @@ public struct Route<Request: Message, Response: Codable & Sendable>: Sendable {
 
     // MARK: Servers
 
-    public func matches(_ method: HTTPMethod, _ path: String) -> Bool {
+    public func matches(method: HTTPMethod, path: String) -> Bool {
         method == self.method
             && self.pathParameter.map { path.hasPrefix($0.prefix) } ?? (path == self.path)
     }
 
-    /// Decodes a request that ``matches(_:_:)`` this route.
+    /// Decodes a request whose method and path match this route.
     ///
     /// An unknown member is ignored, because a later version may have added it. It is rejected if
     /// it resembles a member that the request lacks, so that a typo never selects a default.
-    public func decode(
+    public func decodeRequest(
         path: String,
         query: [(name: String, value: String)],
         body: [UInt8]
     ) throws(APIError) -> Request {
         guard Request.self != NoParameters.self else { return Request() }
         let members = self.shape.members(of: Request.self)
-        var json = try self.hasBody ? Self.parse(body) : Self.object(query, members)
+        var json = try self.hasBody ? Self.parseBody(body) : Self.queryToJSON(query, members: members)
         if let parameter = self.pathParameter {
             json[parameter.name] = .string(String(path.dropFirst(parameter.prefix.count)))
         }
@@ -76,17 +76,17 @@ public struct Route<Request: Message, Response: Codable & Sendable>: Sendable {
         let absent = names.filter { json[$0] == nil }
         let known = names + Request.variants.flatMap(\.members).map(\.name)
         for member in json.members ?? [] where !known.contains(member.name) {
-            guard let meant = Suggestion.nearest(to: member.name, among: absent) else { continue }
+            guard let meant = SpellingSuggestion.nearest(to: member.name, among: absent) else { continue }
             throw APIError(400, "unknown field \"\(member.name)\"; did you mean \"\(meant)\"?")
         }
-        do throws(JSONMismatch) {
+        do throws(JSONDecodingError) {
             return try json.decoded()
         } catch {
             throw APIError(400, error.description)
         }
     }
 
-    private static func parse(_ body: [UInt8]) throws(APIError) -> JSONValue {
+    private static func parseBody(_ body: [UInt8]) throws(APIError) -> JSONValue {
         guard !body.isEmpty else { return [:] }
         do throws(JSONError) {
             return try JSONValue(parsing: body)
@@ -96,9 +96,9 @@ public struct Route<Request: Message, Response: Codable & Sendable>: Sendable {
     }
 
     /// Converts query parameters to members of the declared types; the first of a name counts.
-    private static func object(
+    private static func queryToJSON(
         _ query: [(name: String, value: String)],
-        _ members: [JSONShape.Member]
+        members: [JSONShape.Member]
     ) -> JSONValue {
         var json: JSONValue = [:]
         for (name, text) in query where json[name] == nil {
@@ -114,7 +114,7 @@ public struct Route<Request: Message, Response: Codable & Sendable>: Sendable {
 }
 
 /// The members of a route's request type, which take longer to derive than a request to decode.
-private final class LazyShape: Sendable {
+private final class RequestSchemaCache: Sendable {
     private let known = Mutex<[JSONShape.Member]?>(nil)
 
     func members(of type: any Decodable.Type) -> [JSONShape.Member] {

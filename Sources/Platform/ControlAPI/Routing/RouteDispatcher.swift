@@ -19,7 +19,7 @@ public struct RouteReply<Response: Codable> {
 
     /// Sends a report that a target below this one has built as JSON, if it fits the route's type.
     public func send(converting report: JSONValue) {
-        do throws(JSONMismatch) {
+        do throws(JSONDecodingError) {
             self.send(try report.decoded())
         } catch {
             self.fail(APIError(500, "the response does not fit its type: \(error)"))
@@ -31,7 +31,7 @@ public struct RouteReply<Response: Codable> {
 
 /// Passes one request to the handler of the first route that matches it.
 ///
-/// A server calls `serve` for each of its routes, and then ``finish()``.
+/// A server calls `serve` for each of its routes, and then ``rejectIfUnmatched()``.
 public struct RouteDispatcher {
     private let method: HTTPMethod
     private let path: String
@@ -39,7 +39,7 @@ public struct RouteDispatcher {
     private let body: [UInt8]
     private let respond: (_ status: Int, _ body: [UInt8]) -> Void
     /// The routes that did not match; nil once one has.
-    private var others: [(method: HTTPMethod, path: String)]? = []
+    private var unmatchedRoutes: [(method: HTTPMethod, path: String)]? = []
 
     public init(
         _ method: HTTPMethod,
@@ -49,33 +49,33 @@ public struct RouteDispatcher {
         respond: @escaping (_ status: Int, _ body: [UInt8]) -> Void
     ) {
         (self.method, self.path, self.body, self.respond) = (method, path, body, respond)
-        self.query = PercentCoding.parameters(in: query)
+        self.query = PercentCoding.parseQueryParameters(in: query)
     }
 
     /// Whether a route has matched, so that the remaining ones can be skipped.
-    public var hasMatched: Bool { self.others == nil }
+    public var hasMatched: Bool { self.unmatchedRoutes == nil }
 
     public mutating func serve<Request, Response>(
         _ route: Route<Request, Response>,
         _ handle: (Request) throws(APIError) -> Response
     ) {
-        self.serveLater(route) { request, reply throws(APIError) in reply.send(try handle(request))
+        self.serveAsync(route) { request, reply throws(APIError) in reply.send(try handle(request))
         }
     }
 
     /// Serves a route whose handler either throws or uses its reply exactly once.
-    public mutating func serveLater<Request, Response>(
+    public mutating func serveAsync<Request, Response>(
         _ route: Route<Request, Response>,
         _ handle: (Request, RouteReply<Response>) throws(APIError) -> Void
     ) {
-        guard self.others != nil, route.matches(self.method, self.path) else {
-            self.others?.append((route.method, route.path))
+        guard self.unmatchedRoutes != nil, route.matches(method: self.method, path: self.path) else {
+            self.unmatchedRoutes?.append((route.method, route.path))
             return
         }
-        self.others = nil
+        self.unmatchedRoutes = nil
         let reply = RouteReply<Response>(respond: self.respond)
         do throws(APIError) {
-            try handle(route.decode(path: self.path, query: self.query, body: self.body), reply)
+            try handle(route.decodeRequest(path: self.path, query: self.query, body: self.body), reply)
         } catch {
             reply.fail(error)
         }
@@ -85,8 +85,8 @@ public struct RouteDispatcher {
     public func reject(_ error: APIError) { self.respond(error.status, error.json.serialized()) }
 
     /// Responds with 404 unless a route has matched.
-    public func finish() {
-        guard let others = self.others else { return }
+    public func rejectIfUnmatched() {
+        guard let others = self.unmatchedRoutes else { return }
         let routes = others.map { "\($0.method.name) \($0.path)" }.joined(separator: ", ")
         self.reject(APIError(404, "unknown route; valid routes: \(routes)"))
     }

@@ -20,7 +20,7 @@ final class HostResolver {
     private var entries: [String: Entry] = [:]
 
     /// `done` may be called before this returns.
-    func resolve(_ name: String, on state: LoopState, _ done: @escaping (Resolution) -> Void) {
+    func resolve(_ name: String, on state: LoopState, completion done: @escaping (Resolution) -> Void) {
         if let address = ListenAddress(name) { return done(.success(address)) }
         var entry = self.entries[name] ?? Entry()
         let isDue = entry.resolution == nil || uv_hrtime() - entry.resolvedAt > Self.refreshInterval
@@ -28,11 +28,11 @@ final class HostResolver {
         entry.isResolving = entry.isResolving || startsLookup
         if entry.resolution == nil { entry.waiters.append(done) }
         self.entries[name] = entry
-        if startsLookup { Lookup(name, state) { self.store($0, for: name) }.submit() }
+        if startsLookup { AddressLookup(name, state) { self.cacheResolution($0, for: name) }.submit() }
         if let response = entry.resolution { done(response) }
     }
 
-    private func store(_ response: Resolution, for name: String) {
+    private func cacheResolution(_ response: Resolution, for name: String) {
         guard let former = self.entries[name] else { return }
         let kept = (try? response.get()) == nil && (try? former.resolution?.get()) != nil
         self.entries[name] = Entry(resolution: kept ? former.resolution : response, resolvedAt: uv_hrtime())
@@ -41,7 +41,7 @@ final class HostResolver {
 }
 
 /// One call of `getaddrinfo`, on a thread of libuv's.
-private final class Lookup {
+private final class AddressLookup {
     private let name: String
     private let state: LoopState
     private let done: (HostResolver.Resolution) -> Void
@@ -68,15 +68,15 @@ private final class Lookup {
                 to: sockaddr_in.self,
                 capacity: 1
             ) { ListenAddress($0.pointee) }
-            Unmanaged<Lookup>.fromOpaque(data).takeRetainedValue().finished(status, address)
+            Unmanaged<AddressLookup>.fromOpaque(data).takeRetainedValue().handleCompletion(status: status, address: address)
         }
         let status = uv_getaddrinfo(self.state.loop, self.request, callback, self.name, nil, &hints)
         guard status < 0 else { return }
         retained.release()
-        self.finished(status, nil)
+        self.handleCompletion(status: status, address: nil)
     }
 
-    private func finished(_ status: Int32, _ address: ListenAddress?) {
+    private func handleCompletion(status: Int32, address: ListenAddress?) {
         self.state.hasRun = true
         guard !self.state.isShutDown else { return }
         self.done(

@@ -21,7 +21,7 @@ extension TCPConnection {
         self.flush()
     }
 
-    func received(_ bytes: UnsafeRawBufferPointer, by cipher: any StreamCipher) {
+    func handleEncryptedInput(_ bytes: UnsafeRawBufferPointer, cipher: any StreamCipher) {
         // Deliver in one callback, as without a cipher, because the reader may pause.
         var plain: [UInt8] = []
         let goesOn = cipher.decrypt(bytes) { plain.append(contentsOf: $0) }

@@ -19,7 +19,7 @@ final class DatabaseCipher {
         calls.header_bytes = FileCipher.headerBytes
         calls.make_header = { keys, header in
             let keys = Unmanaged<Keychain>.fromOpaque(keys!).takeUnretainedValue()
-            keys.refresh()
+            keys.reloadKeys()
             UnsafeMutableRawBufferPointer(start: header, count: FileCipher.headerBytes)
                 .copyBytes(from: FileCipher(keys).header)
         }
@@ -32,7 +32,7 @@ final class DatabaseCipher {
         calls.apply = { file, offset, bytes, count in
             let bytes = UnsafeMutableRawBufferPointer(start: bytes, count: count)
             Unmanaged<OpenFile>.fromOpaque(file!).takeUnretainedValue().cipher
-                .apply(to: bytes, at: Int(offset))
+                .applyKeystream(to: bytes, at: Int(offset))
         }
         calls.close = { Unmanaged<OpenFile>.fromOpaque($0!).release() }
         self.keys = keys
@@ -44,8 +44,8 @@ final class DatabaseCipher {
     /// Rejects a database whose encryption does not match `keys`.
     ///
     /// RocksDB would report it as corrupt, and the user would wrongly be advised to wipe it.
-    static func check(_ directory: String, _ keys: Keychain?) throws(StoreError) {
-        let current = FileCipher.header(at: directory + "/CURRENT")
+    static func checkEncryptionMatches(_ directory: String, keys: Keychain?) throws(StoreError) {
+        let current = FileCipher.readHeader(at: directory + "/CURRENT")
         guard let keys else {
             guard FileCipher.isHeader(current) else { return }
             throw .io("\(directory) is encrypted; its topology needs at-rest: encrypted")
@@ -55,8 +55,8 @@ final class DatabaseCipher {
                 "\(directory) is not encrypted; remove at-rest from the topology"
             )
         }
-        for name in try DataDirectory.entries(directory) where !name.hasPrefix("LO") {
-            let header = FileCipher.header(at: "\(directory)/\(name)")
+        for name in try DataDirectory.listEntries(directory) where !name.hasPrefix("LO") {
+            let header = FileCipher.readHeader(at: "\(directory)/\(name)")
             // RocksDB would fail an assertion on a truncated header.
             guard header.isEmpty || header.count == FileCipher.headerBytes else {
                 throw .corrupt("\(directory)/\(name) is truncated")

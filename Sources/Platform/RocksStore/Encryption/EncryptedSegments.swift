@@ -20,10 +20,10 @@ public final class EncryptedSegments: SegmentFiles {
 
     public func list() throws(StoreError) -> [UInt64] { try self.files.list() }
     public func sync(_ number: UInt64) throws(StoreError) { try self.files.sync(number) }
-    public func trimSpares(to count: Int) { self.files.trimSpares(to: count) }
+    public func trimSpareFiles(to count: Int) { self.files.trimSpareFiles(to: count) }
 
     public func create(_ number: UInt64, bytes: Int) throws(StoreError) {
-        self.keys.refresh()
+        self.keys.reloadKeys()
         let cipher = FileCipher(self.keys)
         try self.files.create(number, bytes: Self.start + bytes)
         try self.files.write(cipher.header, to: number, at: 0)
@@ -35,14 +35,14 @@ public final class EncryptedSegments: SegmentFiles {
     public func write(_ number: UInt64, at offset: Int, _ bytes: UnsafeRawBufferPointer)
         throws(StoreError)
     {
-        guard let cipher = try self.cipher(number) else { throw Self.corruptionError(segment: number) }
-        let hidden = cipher.applied(to: Array(bytes), at: offset)
+        guard let cipher = try self.loadCipher(forSegment: number) else { throw Self.corruptionError(segment: number) }
+        let hidden = cipher.applyingKeystream(to: Array(bytes), at: offset)
         try self.files.write(hidden, to: number, at: Self.start + offset)
     }
 
     public func read(_ number: UInt64, at offset: Int, count: Int) throws(StoreError) -> [UInt8] {
         let bytes = try self.files.read(number, at: Self.start + offset, count: count)
-        return try self.cipher(number)?.applied(to: bytes, at: offset) ?? []
+        return try self.loadCipher(forSegment: number)?.applyingKeystream(to: bytes, at: offset) ?? []
     }
 
     public func remove(_ number: UInt64) {
@@ -51,7 +51,7 @@ public final class EncryptedSegments: SegmentFiles {
     }
 
     /// Returns a segment's cipher, or nil if the segment was created but never written.
-    private func cipher(_ number: UInt64) throws(StoreError) -> FileCipher? {
+    private func loadCipher(forSegment number: UInt64) throws(StoreError) -> FileCipher? {
         if let cipher = self.ciphers[number] { return cipher }
         let header = try self.files.read(number, at: 0, count: FileCipher.headerBytes)
         do throws(KeyError) {
@@ -60,11 +60,11 @@ public final class EncryptedSegments: SegmentFiles {
             throw .io("segment \(number) of the log is \(error.message)")
         }
         // Treating a headerless segment as empty would drop its acknowledged writes.
-        if self.ciphers[number] == nil, try !self.isBlank(number) { throw Self.corruptionError(segment: number) }
+        if self.ciphers[number] == nil, try !self.isSegmentAllZeros(number) { throw Self.corruptionError(segment: number) }
         return self.ciphers[number]
     }
 
-    private func isBlank(_ number: UInt64) throws(StoreError) -> Bool {
+    private func isSegmentAllZeros(_ number: UInt64) throws(StoreError) -> Bool {
         var offset = 0
         while true {
             let bytes = try self.files.read(number, at: offset, count: 1 << 20)

@@ -24,7 +24,7 @@ public struct RegionTableInventory: Equatable, Sendable {
     }
 
     /// The global tables that are in every one of these regions, and can be in another.
-    func shared(by regions: [String]) -> [String] {
+    func globalTables(sharedBy regions: [String]) -> [String] {
         let known = regions.compactMap { self.tables[$0] }.joined()
         let shared = known.filter { $1.count > 1 && regions.allSatisfy($1.contains) }
         return Set(shared.map(\.key)).subtracting(self.strong.map(\.name)).sorted()
@@ -74,17 +74,17 @@ extension TopologyPlan {
                 continue
             }
             self.cancelRemoval(of: region)
-            if scope == .all || scope == .edited && membership.isEdited(region, in: desired) {
-                self.match(nodesOf: region, to: desired)
+            if scope == .all || scope == .edited && membership.hasEditedNodes(region: region, in: desired) {
+                self.reconcileNodes(of: region, with: desired)
             }
         }
-        self.addRegions(of: desired, tables: givesReplicas ? inventory.shared(by: staying) : [])
+        self.addRegions(of: desired, tables: givesReplicas ? inventory.globalTables(sharedBy: staying) : [])
         self.checkLimits()
-        if let running, self.membership.isWithinLimits { self.compare(running, with: desired) }
+        if let running, self.membership.isWithinLimits { self.compareSettings(running, with: desired) }
     }
 
     private mutating func removeRegion(_ region: String, staying: [String], inventory: RegionTableInventory) {
-        guard let rank = self.membership.rank(of: region),
+        guard let rank = self.membership.rank(ofRegion: region),
             self.membership.regions[rank].state != .leaving
         else { return }
         let tables = inventory.tables[region] ?? [:]
@@ -92,14 +92,14 @@ extension TopologyPlan {
         self.differences.append(
             Difference(
                 subject: "region \(region)",
-                current: Self.text(zones: self.membership.zonesOfNodes(in: region)),
+                current: Self.formatZones(self.membership.zonesOfNodes(in: region)),
                 desired: "–",
-                steps: replicas.isEmpty ? "leaves" : "leaves; \(Self.list(replicas)) deleted there"
+                steps: replicas.isEmpty ? "leaves" : "leaves; \(Self.formatTableList(replicas)) deleted there"
             )
         )
         // A new region serves once most of its nodes do, so it may already have tables.
-        if !self.membership.isEstablished(region), inventory.tables[region] != nil, tables.isEmpty {
-            return self.membership.retire(region)
+        if !self.membership.isRegionBootstrapped(region), inventory.tables[region] != nil, tables.isEmpty {
+            return self.membership.retireRegion(region)
         }
         self.membership.regions[rank].state = .leaving
         self.membership.regions[rank].awaitedTables = []
@@ -114,7 +114,7 @@ extension TopologyPlan {
         let strong = Set(inventory.strong.filter { $0.regions.contains(region) }.map(\.name))
         guard strong.isEmpty else {
             return self.reject(
-                "\(region) is one of the three regions of MRSC \(Self.list(strong.sorted()))",
+                "\(region) is one of the three regions of MRSC \(Self.formatTableList(strong.sorted()))",
                 hint: "Keep \(region) in the file until a single UpdateTable call in a remaining "
                     + "region has removed the other two regions."
             )
@@ -122,14 +122,14 @@ extension TopologyPlan {
         let lost = replicas.filter { !(tables[$0] ?? []).contains(where: staying.contains) }
         guard !lost.isEmpty else { return }
         self.reject(
-            "\(region) has \(Self.list(lost)), and no remaining region has a replica",
+            "\(region) has \(Self.formatTableList(lost)), and no remaining region has a replica",
             hint: "Keep \(region) in the file until you add a replica elsewhere (UpdateTable) or "
                 + "delete the tables."
         )
     }
 
     private mutating func cancelRemoval(of region: String) {
-        guard let rank = self.membership.rank(of: region),
+        guard let rank = self.membership.rank(ofRegion: region),
             self.membership.regions[rank].state == .leaving
         else { return }
         self.membership.regions[rank].state = .established
@@ -137,14 +137,14 @@ extension TopologyPlan {
             Difference(
                 subject: "region \(region)",
                 current: "leaving",
-                desired: Self.text(zones: self.membership.zonesOfNodes(in: region)),
+                desired: Self.formatZones(self.membership.zonesOfNodes(in: region)),
                 steps: "stays; replicas already deleted there are not restored"
             )
         )
     }
 
     private mutating func addRegions(of desired: Topology, tables: [String]) {
-        let new = desired.regions.filter { self.membership.rank(of: $0.name) == nil }
+        let new = desired.regions.filter { self.membership.rank(ofRegion: $0.name) == nil }
         self.membership.addRegions(new, of: desired)
         for (region, rank) in zip(new, self.membership.regions.indices.suffix(new.count)) {
             self.membership.regions[rank].awaitedTables = tables
@@ -152,16 +152,16 @@ extension TopologyPlan {
                 Difference(
                     subject: "region \(region.name)",
                     current: "–",
-                    desired: Self.text(zones: desired.zonesOfNodes(in: region.name)),
+                    desired: Self.formatZones(desired.zonesOfNodes(in: region.name)),
                     steps: tables.isEmpty
-                        ? "joins without tables" : "joins; gets \(Self.list(tables))"
+                        ? "joins without tables" : "joins; gets \(Self.formatTableList(tables))"
                 )
             )
         }
     }
 
     /// `table music`, `tables a, b, c and 4 more`.
-    private static func list(_ tables: [String]) -> String {
+    private static func formatTableList(_ tables: [String]) -> String {
         let listedMax = 3
         let more = tables.count > listedMax ? " and \(tables.count - listedMax) more" : ""
         return (tables.count == 1 ? "table " : "tables ")

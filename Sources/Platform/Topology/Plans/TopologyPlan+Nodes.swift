@@ -15,7 +15,7 @@ extension TopologyPlan {
     ) {
         self.init(membership)
         guard let region = cluster.region(named: name) else {
-            self.rejectUnknown("region", name, among: cluster.presentRegions.map(\.name))
+            self.rejectUnknown(kind: "region", name: name, among: cluster.presentRegions.map(\.name))
             return
         }
         guard (1...TopologyLimits.nodesPerRegionMax).contains(count) else {
@@ -25,7 +25,7 @@ extension TopologyPlan {
             )
             return
         }
-        if let zone, !NameRule.isValidZone(zone) {
+        if let zone, !TopologyNameValidator.isValidZone(zone) {
             self.reject(
                 "\"\(zone)\" is not a valid zone name",
                 hint:
@@ -42,14 +42,14 @@ extension TopologyPlan {
             }
             self.membership.addNode(name, zone: zone ?? emptiest!)
         }
-        self.finish(nodesOf: name, from: membership)
+        self.finishNodeChange(in: name, from: membership)
     }
 
     /// Plans to remove a node, or to replace it with a new one in the same zone.
     public init(removing name: String, isReplaced: Bool, _ cluster: Topology, _ membership: ClusterMembership) {
         self.init(membership)
         guard let node = cluster.node(named: name) else {
-            self.rejectUnknown("node", name, among: cluster.presentNodes.map(\.name))
+            self.rejectUnknown(kind: "node", name: name, among: cluster.presentNodes.map(\.name))
             return
         }
         let region = cluster.region(node.region).name
@@ -64,11 +64,11 @@ extension TopologyPlan {
             self.membership.setState(of: name, to: .leaving)
             self.checkReplicaPlacement(without: node, of: region, from: membership)
         }
-        self.finish(nodesOf: region, from: membership)
+        self.finishNodeChange(in: region, from: membership)
     }
 
     /// Gives each zone of a region as many nodes as the file does.
-    mutating func match(nodesOf region: String, to desired: Topology) {
+    mutating func reconcileNodes(of region: String, with desired: Topology) {
         let former = self.membership
         let desiredZones = desired.zonesOfNodes(in: region)
         var spare = former.nodes(of: region).filter(\.stays)
@@ -85,7 +85,7 @@ extension TopologyPlan {
             }
         }
         for node in spare { self.membership.setState(of: node.name, to: .leaving) }
-        if let rank = former.rank(of: region) { self.membership.regions[rank].requestedZones = desiredZones.sorted() }
+        if let rank = former.rank(ofRegion: region) { self.membership.regions[rank].requestedZones = desiredZones.sorted() }
         self.recordDifference(nodesOf: region, from: former)
     }
 
@@ -121,8 +121,8 @@ extension TopologyPlan {
         )
     }
 
-    private mutating func finish(nodesOf region: String, from former: ClusterMembership) {
-        if let rank = former.rank(of: region), former.regions[rank].state != .established {
+    private mutating func finishNodeChange(in region: String, from former: ClusterMembership) {
+        if let rank = former.rank(ofRegion: region), former.regions[rank].state != .established {
             let state = former.regions[rank].state == .new ? "is still joining" : "is leaving"
             self.reject("\(region) \(state)", hint: "Check its progress: atoll status")
         }
@@ -139,22 +139,22 @@ extension TopologyPlan {
         self.differences.append(
             Difference(
                 subject: "nodes of \(region)",
-                current: Self.text(zones: former.zonesOfNodes(in: region)),
-                desired: Self.text(zones: self.membership.zonesOfNodes(in: region)),
+                current: Self.formatZones(former.zonesOfNodes(in: region)),
+                desired: Self.formatZones(self.membership.zonesOfNodes(in: region)),
                 steps: steps.joined(separator: ", ")
             )
         )
     }
 
     /// `4 (a a b c)`.
-    static func text(zones: [String]) -> String {
+    static func formatZones(_ zones: [String]) -> String {
         "\(zones.count) (\(zones.sorted().joined(separator: " ")))"
     }
 
-    private mutating func rejectUnknown(_ kind: String, _ name: String, among known: [String]) {
+    private mutating func rejectUnknown(kind: String, name: String, among known: [String]) {
         self.reject(
             "there is no \(kind) \(name)",
-            hint: Suggestion.nearest(to: name, among: known).map { "Did you mean \($0)?" }
+            hint: SpellingSuggestion.nearest(to: name, among: known).map { "Did you mean \($0)?" }
                 ?? "\"atoll status\" lists all names."
         )
     }

@@ -3,7 +3,7 @@ import Primitives
 
 /// Compares the links, clocks and settings of two topologies.
 extension TopologyPlan {
-    mutating func compare(_ running: Topology, with requested: Topology) {
+    mutating func compareSettings(_ running: Topology, with requested: Topology) {
         let regions = requested.regions.map(\.name).filter { running.region(named: $0) != nil }
         for (index, one) in regions.enumerated() {
             for other in regions[(index + 1)...] {
@@ -13,7 +13,7 @@ extension TopologyPlan {
         let (now, desired) = (running.applying(self.membership), requested.applying(self.membership))
         for region in regions { self.compareClocks(of: region, current: now, desired: desired) }
         for region in regions {
-            let (now, desired) = (running.daxText(of: region), requested.daxText(of: region))
+            let (now, desired) = (running.describeDaxSettings(of: region), requested.describeDaxSettings(of: region))
             guard now != desired else { continue }
             self.differences.append(
                 Difference(subject: "dax of \(region)", current: now, desired: desired)
@@ -43,8 +43,8 @@ extension TopologyPlan {
         var directions = [(one, other), (other, one)].map { from, to in
             Difference(
                 subject: "link \(from) → \(to)",
-                current: running.linkText(from: from, to: to),
-                desired: requested.linkText(from: from, to: to)
+                current: running.describeLink(from: from, to: to),
+                desired: requested.describeLink(from: from, to: to)
             )
         }
         if directions[0].current == directions[1].current, directions[0].desired == directions[1].desired {
@@ -86,12 +86,12 @@ extension Topology {
 
     /// All settings except regions, nodes, inter-region links and clocks.
     fileprivate var settings: [Setting] {
-        let (tables, time) = (self.tables, Quantity.text(nanoseconds:))
+        let (tables, time) = (self.tables, Quantity.format(nanoseconds:))
         let ports =
             [
-                self.gatewayPort, self.firstPorts.regions, self.controlPort,
-                self.firstPorts.clients,
-                self.firstPorts.peers, self.firstPorts.dax,
+                self.gatewayPort, self.basePorts.regions, self.controlPort,
+                self.basePorts.clients,
+                self.basePorts.peers, self.basePorts.dax,
             ] + (self.routing == nil ? [] : [self.globalPort, self.dnsPort])
         let limits = tables.reservedConcurrency.map { "\($0): \($1)" }.sorted()
             .joined(separator: ", ")
@@ -139,21 +139,21 @@ extension Topology {
         return live + fixed.map { Setting(key: $0.key, text: $0.text, isLive: false) }
     }
 
-    fileprivate func daxText(of region: String) -> String {
+    fileprivate func describeDaxSettings(of region: String) -> String {
         self.region(named: region)?.dax?.text ?? "off"
     }
 
     /// `35ms, jitter 2ms, loss 1%`.
-    fileprivate func linkText(from source: String, to target: String) -> String {
+    fileprivate func describeLink(from source: String, to target: String) -> String {
         guard let source = self.region(named: source), let target = self.region(named: target)
         else { return "–" }
         let link = self.linkSettings(from: source.id, to: target.id)
-        var parts = [Quantity.text(nanoseconds: link.latency)]
-        if link.jitter > 0 { parts.append("jitter " + Quantity.text(nanoseconds: link.jitter)) }
+        var parts = [Quantity.format(nanoseconds: link.latency)]
+        if link.jitter > 0 { parts.append("jitter " + Quantity.format(nanoseconds: link.jitter)) }
         if link.lossPerMillion > 0 {
-            parts.append("loss " + Quantity.text(partsPerMillion: link.lossPerMillion))
+            parts.append("loss " + Quantity.format(partsPerMillion: link.lossPerMillion))
         }
-        if let bandwidth = link.bandwidth { parts.append(Quantity.text(bandwidth: bandwidth)) }
+        if let bandwidth = link.bandwidth { parts.append(Quantity.format(bandwidth: bandwidth)) }
         return parts.joined(separator: ", ")
     }
 }
@@ -163,7 +163,7 @@ extension ClockSettings {
     fileprivate var text: String {
         var parts: [String] = []
         if self.offsetNanoseconds != 0 {
-            parts.append(Quantity.text(signedNanoseconds: self.offsetNanoseconds))
+            parts.append(Quantity.format(signedNanoseconds: self.offsetNanoseconds))
         }
         if self.driftPPM != 0 { parts.append("\(self.driftPPM)ppm") }
         return parts.isEmpty ? "exact" : parts.joined(separator: ", ")

@@ -10,15 +10,15 @@ import Topology
 
 /// Serves DynamoDB's backup, export and import operations.
 ///
-/// It also executes the tasks of ``Backups``: node queries, jobs and folder changes.
+/// It also executes the tasks of ``BackupCoordinator``: node queries, jobs and folder changes.
 @MainLoop public final class BackupHost: ServiceHost {
     /// The parts of the cluster that the host needs besides its context.
     struct Dependencies {
         let directory: ClusterDirectory
         /// Whether the cluster's nodes run on other hosts.
         let isAttached: Bool
-        let queryRegion: AutoScalingHost.QueryRegion
-        let tables: () -> TableTopology
+        let queryRegion: AutoScalingHost.RegionRequestSender
+        let tables: () -> ClusterTableSettings
         /// Returns the job specification fields that locate the nodes, the gateway and the keys.
         let ports: () -> JSONValue
         /// Returns the path of the executable that runs jobs.
@@ -30,27 +30,27 @@ import Topology
     public let signingName = "dynamodb"
     private let context: ServiceContext
     private let cluster: Dependencies
-    private let runner: JobRunner
+    private let runner: BackupJobRunner
     private let records: BackupRecordFiles
     /// The backup state machine, or nil after the host has stopped.
-    private var state: Backups?
+    private var state: BackupCoordinator?
     /// The KMS key states, as the KMS host last reported them.
     public var keys = KMSKeyStates()
 
     init(_ context: ServiceContext, _ cluster: Dependencies) {
         self.context = context
         self.cluster = cluster
-        self.runner = JobRunner(folder: cluster.directory.jobs, on: context.loop)
+        self.runner = BackupJobRunner(folder: cluster.directory.jobs, on: context.loop)
         self.records = BackupRecordFiles(
             backupStore: cluster.directory.backupStore,
             isSynced: context.store.isSynced
         )
         let advice = "Atoll rebuilds it from the vault, without the list of jobs"
-        var state = Backups(
+        var state = BackupCoordinator(
             self.settings,
             saved: context.store.load(Self.storeName, advice: advice)
         )
-        for warning in state.reconcile(with: self.records.scan()) { context.logEvent(warning) }
+        for warning in state.reconcileIndex(with: self.records.scanBackupStore()) { context.logEvent(warning) }
         self.state = state
     }
 
@@ -75,7 +75,7 @@ import Topology
         return settings
     }
 
-    private var s3: JSONValue? {
+    private var s3Endpoint: JSONValue? {
         self.cluster.tables().s3Port.map { .string("http://127.0.0.1:\($0)") }
     }
 
@@ -85,7 +85,7 @@ import Topology
             return ServiceReply(failure, .json10)
         }
         if self.cluster.isAttached,
-            let reason = AttachedLimits.rejection(ofOperation: request.operation, input)
+            let reason = MultiHostRestrictions.unsupportedReason(operation: request.operation, input: input)
         {
             return ServiceReply(ServiceFailure("ValidationException", reason), .json10)
         }
@@ -96,7 +96,7 @@ import Topology
     public func respond(to call: BackupCall) async -> ServiceReply {
         var call = call
         self.updateJobProgress()
-        while let step = self.withState({ $0.step(&call, at: $1) }) {
+        while let step = self.withState({ $0.runCall(&call, at: $1) }) {
             switch step {
             case .reply(let status, let body): return ServiceReply(body, .json10, status: status)
             case .sendRequest(let query): call.recordResponse(await self.queryRegion(query), to: query)
@@ -118,14 +118,14 @@ import Topology
         }
     }
 
-    public func report(_ request: BackupList.Request) throws(APIError) -> BackupList {
+    public func listBackups(_ request: BackupList.Request) throws(APIError) -> BackupList {
         self.updateJobProgress()
         let (table, region) = (request.table, request.region)
-        guard let report = self.state?.report(table: table, region: region, at: self.context.now)
+        guard let report = self.state?.makeStatusReport(table: table, region: region, at: self.context.now)
         else { throw APIError(409, "the cluster is stopping") }
         let buckets = JSONValue.string(self.cluster.directory.buckets)
-        do throws(JSONMismatch) {
-            return try report.adding(["buckets": buckets, "s3": self.s3 ?? .null]).decoded()
+        do throws(JSONDecodingError) {
+            return try report.addingMembers(["buckets": buckets, "s3": self.s3Endpoint ?? .null]).decoded()
         } catch {
             throw APIError(500, "the response does not fit its type: \(error)")
         }
@@ -139,17 +139,17 @@ import Topology
     ///
     /// Returns nil after the host has stopped.
     @discardableResult
-    private func withState<Output>(_ body: (inout Backups, WallTime) -> Output) -> Output? {
+    private func withState<Output>(_ body: (inout BackupCoordinator, WallTime) -> Output) -> Output? {
         guard var state = self.state.take() else { return nil }
         let now = self.context.now
         state.settings = self.settings
         let output = body(&state, now)
-        let chores = state.advance(to: now)
-        for chore in chores {
+        let effects = state.advance(to: now)
+        for effect in effects {
             do throws(FileError) {
-                switch chore {
+                switch effect {
                 case .removeFolder(let folder): try Files.remove(folder)
-                case .writeRecord(let record, let folder): try self.records.write(record, in: folder)
+                case .writeRecord(let record, let folder): try self.records.writeRecord(record, in: folder)
                 default: continue
                 }
             } catch {
@@ -158,32 +158,32 @@ import Topology
         }
         if let saved = state.snapshotIfChanged() { self.context.store.save(saved, as: Self.storeName) }
         self.state = state
-        for chore in chores { self.startTask(chore) }
+        for effect in effects { self.startTask(effect) }
         return output
     }
 
-    private func startTask(_ chore: BackupEffect) {
-        func finish(_ ticket: BackupEffectOwner, _ outcome: JSONValue?) {
-            self.withState { $0.finish(ticket, with: outcome, at: $1) }
+    private func startTask(_ effect: BackupEffect) {
+        func finishTask(_ ticket: BackupEffectOwner, _ outcome: JSONValue?) {
+            self.withState { $0.handleCompletion(of: ticket, outcome: outcome, at: $1) }
         }
-        switch chore {
+        switch effect {
         case .removeFolder, .writeRecord: return
         case .logEvent(let text): self.context.logEvent(text)
-        case .stopJob(let ticket): self.runner.stop(ticket)
+        case .stopJob(let ticket): self.runner.stopJob(ticket)
         case .sendRequest(let ticket, let query):
-            MainLoop.start { finish(ticket, await self.queryRegion(query)) }
+            MainLoop.startTask { finishTask(ticket, await self.queryRegion(query)) }
         case .runJob(let ticket, let members):
-            var order = members.adding(self.cluster.ports())
+            var order = members.addingMembers(self.cluster.ports())
             order["buckets"] = .string(self.cluster.directory.buckets)
-            order["s3"] = self.s3
+            order["s3"] = self.s3Endpoint
             order["isSynced"] = .bool(self.records.isSynced)
             do throws(ClusterError) {
-                try self.runner.run(order, for: ticket, by: try self.cluster.program()) {
-                    finish(ticket, $0)
+                try self.runner.startJob(order, for: ticket, executable: try self.cluster.program()) {
+                    finishTask(ticket, $0)
                 }
             } catch {
-                let line = JobRunner.failureLine("its job cannot be started: \(error.message)")
-                MainLoop.start { finish(ticket, line) }
+                let line = BackupJobRunner.makeFailureOutput("its job cannot be started: \(error.message)")
+                MainLoop.startTask { finishTask(ticket, line) }
             }
         }
     }

@@ -11,17 +11,17 @@ struct BackupRecordFiles {
     let backupStore: String
     let isSynced: Bool
 
-    private static func path(in folder: String) -> String { folder + "/record.json" }
+    private static func recordPath(in folder: String) -> String { folder + "/record.json" }
 
     /// Returns every backup and archive folder in the backup store, with its record if readable.
-    func scan() -> [BackupStoreEntry] {
+    func scanBackupStore() -> [BackupStoreEntry] {
         var entries: [BackupStoreEntry] = []
-        for region in Files.names(in: self.backupStore) where PlainName.isValid(region) {
+        for region in Files.entryNames(in: self.backupStore) where NameValidator.isValid(region) {
             for kind in BackupStoreEntry.Kind.allCases {
                 let parent = "\(self.backupStore)/\(region)/\(kind.rawValue)"
-                for name in Files.names(in: parent) {
+                for name in Files.entryNames(in: parent) {
                     guard let id = UInt64(name), String(id) == name else { continue }
-                    let record = Self.read(Self.path(in: parent + "/" + name))
+                    let record = Self.readRecord(at: Self.recordPath(in: parent + "/" + name))
                     entries.append(BackupStoreEntry(kind, id: id, region: region, record: record))
                 }
             }
@@ -29,15 +29,15 @@ struct BackupRecordFiles {
         return entries
     }
 
-    private static func read(_ path: String) -> JSONValue? {
+    private static func readRecord(at path: String) -> JSONValue? {
         guard (1...self.bytesMax).contains(Files.size(path)) else { return nil }
         return try? JSONValue(parsing: Files.read(path))
     }
 
     /// Writes a folder's record, unless the folder is gone or already has that record.
-    func write(_ record: JSONValue, in folder: String) throws(FileError) {
-        let path = Self.path(in: folder)
-        guard Files.isDirectory(folder), Self.read(path) != record else { return }
+    func writeRecord(_ record: JSONValue, in folder: String) throws(FileError) {
+        let path = Self.recordPath(in: folder)
+        guard Files.isDirectory(folder), Self.readRecord(at: path) != record else { return }
         guard self.isSynced else { return try Files.write(record.serialized(), to: path) }
         try Files.writeDurably(record.serialized(), to: path)
     }

@@ -19,7 +19,7 @@ import Primitives
     private let monitoring: CloudWatchHost
     private let notifier: AlarmNotifier
     private var routes: AlarmRoutes
-    private var posted = 0
+    private var notificationCount = 0
     private var events = (second: 0, count: 0)
 
     init(_ context: ServiceContext, _ monitoring: CloudWatchHost) {
@@ -27,7 +27,7 @@ import Primitives
         self.monitoring = monitoring
         self.notifier = AlarmNotifier(context.loop)
         self.routes = AlarmRoutes(context.store.load(Self.storeName) ?? [:])
-        monitoring.onChange { [unowned self] in self.handleStateChange($1, in: $0) }
+        monitoring.onAlarmChange { [unowned self] in self.handleStateChange($1, in: $0) }
     }
 
     /// Whether the action belongs to auto scaling, which polls its own alarms and logs its own
@@ -54,14 +54,14 @@ import Primitives
                     at: now
                 )
             }
-            guard let address = self.address(of: action) else {
+            guard let address = self.notificationAddress(forAction: action) else {
                 done("the action has no route; see atoll alarm route --help")
                 continue
             }
-            self.posted += 1
-            let id = "\(change.at.nanoseconds)-\(self.posted)"
-            let message = alarm.notification(of: change, in: region, topic: action, id: id)
-            self.notifier.post(message, to: address) { [unowned self] failure in
+            self.notificationCount += 1
+            let id = "\(change.at.nanoseconds)-\(self.notificationCount)"
+            let message = alarm.makeSNSNotification(of: change, in: region, topic: action, id: id)
+            self.notifier.enqueueNotification(message, to: address) { [unowned self] failure in
                 done(failure)
                 if let failure {
                     self.logEvent(
@@ -76,9 +76,9 @@ import Primitives
     ///
     /// If remote clients can create alarms, only configured routes count: those clients must not
     /// choose which local address is called.
-    private func address(of action: String) -> LocalAddress? {
-        (self.context.allowsRemoteClients ? nil : LocalAddress(action))
-            ?? self.routes.address(of: action)
+    private func notificationAddress(forAction action: String) -> LocalhostURL? {
+        (self.context.allowsRemoteClients ? nil : LocalhostURL(action))
+            ?? self.routes.address(forAction: action)
     }
 
     private func logEvent(_ text: String) {
@@ -92,7 +92,7 @@ import Primitives
     // MARK: The control API
 
     /// Returns the alarms of all regions, as `DescribeAlarms` describes them.
-    public func list() -> AlarmList {
+    public func listAlarms() -> AlarmList {
         let alarms = self.context.regions().flatMap { region in
             self.monitoring[region].alarms.map { alarm in
                 var json = alarm.json
@@ -104,7 +104,7 @@ import Primitives
                     definition.alarmActions + definition.okActions
                     + definition.insufficientDataActions
                 let unrouted = actions.filter {
-                    !Self.isAutoScalingAction($0) && self.address(of: $0) == nil
+                    !Self.isAutoScalingAction($0) && self.notificationAddress(forAction: $0) == nil
                 }
                 json["Unrouted"] = .array(Set(unrouted).sorted().map { .string($0) })
                 return json
@@ -112,7 +112,7 @@ import Primitives
         }
         return AlarmList {
             $0.now = Double(self.context.now.nanoseconds / 1_000_000) / 1_000
-            ($0.alarms, $0.routes) = (alarms, self.routes.texts)
+            ($0.alarms, $0.routes) = (alarms, self.routes.addressStrings)
         }
     }
 
@@ -121,11 +121,11 @@ import Primitives
             throw APIError(400, "the body must be {\"action\", \"address\"}")
         }
         do throws(ClusterError) {
-            try self.routes.set(request.address, for: request.action)
+            try self.routes.setAddress(request.address, forAction: request.action)
         } catch {
             throw APIError(400, error.message, hint: error.hint)
         }
-        self.context.store.save(JSONValue(encoding: self.routes.texts), as: Self.storeName)
-        return AlarmRouteList { $0.routes = self.routes.texts }
+        self.context.store.save(JSONValue(encoding: self.routes.addressStrings), as: Self.storeName)
+        return AlarmRouteList { $0.routes = self.routes.addressStrings }
     }
 }

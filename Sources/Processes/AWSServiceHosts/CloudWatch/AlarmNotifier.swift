@@ -7,7 +7,7 @@ import JSON
 /// Posts alarm notifications, once each and in order per address.
 @MainLoop final class AlarmNotifier {
     private struct PendingNotification {
-        var address: LocalAddress
+        var address: LocalhostURL
         var message: JSONValue
         var done: (_ failure: String?) -> Void
     }
@@ -19,16 +19,16 @@ import JSON
 
     private let loop: EventLoop
     private var waiting: [PendingNotification] = []
-    private var inFlight: [LocalAddress] = []
+    private var inFlight: [LocalhostURL] = []
 
     init(_ loop: EventLoop) { self.loop = loop }
 
     /// Queues a notification.
     ///
     /// `done` receives the reason for a failed delivery, or nil on success.
-    func post(
+    func enqueueNotification(
         _ message: JSONValue,
-        to address: LocalAddress,
+        to address: LocalhostURL,
         done: @escaping (_ failure: String?) -> Void
     ) {
         guard self.waiting.count < Self.waitingMax else {
@@ -42,12 +42,12 @@ import JSON
         while self.inFlight.count < Self.inFlightMax,
             let next = self.waiting.firstIndex(where: { !self.inFlight.contains($0.address) })
         {
-            self.send(self.waiting.remove(at: next))
+            self.sendNotification(self.waiting.remove(at: next))
         }
     }
 
-    private func send(_ letter: PendingNotification) {
-        let address = letter.address
+    private func sendNotification(_ notification: PendingNotification) {
+        let address = notification.address
         let host = "127.0.0.1:\(address.port)"
         var request = HTTPRequestBuilder(method: "POST", target: address.path, host: host)
         request.setHeader("Content-Type", "text/plain; charset=UTF-8")
@@ -59,7 +59,7 @@ import JSON
         self.loop.sendRequest(
             port: address.port,
             ofAnyUser: true,
-            request.bytes(body: letter.message.serialized()),
+            request.serialize(body: notification.message.serialized()),
             timeout: Self.timeout,
             read: { bytes in
                 line += bytes.prefix(12)
@@ -71,7 +71,7 @@ import JSON
                 let why = failure.map { HTTPFailure($0).description } ?? rejection
                 let isDelivered = failure == nil && (200..<300).contains(status ?? 0)
                 self.inFlight.removeAll { $0 == address }
-                letter.done(isDelivered ? nil : "\(address.text): \(why)")
+                notification.done(isDelivered ? nil : "\(address.text): \(why)")
                 self.sendQueued()
             }
         )

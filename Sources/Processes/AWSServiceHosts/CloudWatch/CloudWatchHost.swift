@@ -20,7 +20,7 @@ public import Primitives
     private var regions: [String: CloudWatch] = [:]
     /// The saved revision of each region's alarm definitions.
     private var savedRevisions: [String: Int] = [:]
-    private var dashboards = Dashboards()
+    private var dashboards = CloudWatchDashboards()
     private var listeners: [(String, AlarmChange) -> Void] = []
     private var requestCount = 0
 
@@ -28,7 +28,7 @@ public import Primitives
         self.context = context
         for input in context.store.load(Self.dashboardsName)?.array ?? [] {
             do throws(ServiceFailure) {
-                _ = try self.dashboards.perform("PutDashboard", input, at: context.now)
+                _ = try self.dashboards.performOperation("PutDashboard", input: input, at: context.now)
             } catch {
                 context.logEvent("could not restore a CloudWatch dashboard: \(error.message)")
             }
@@ -39,16 +39,16 @@ public import Primitives
 
     subscript(region: String) -> CloudWatch {
         get {
-            self.loadIfNeeded(region)
+            self.loadRegionIfNeeded(region)
             return self.regions[region, default: CloudWatch(region: region)]
         }
         _modify {
-            self.loadIfNeeded(region)
+            self.loadRegionIfNeeded(region)
             yield &self.regions[region, default: CloudWatch(region: region)]
         }
     }
 
-    func onChange(_ listener: @escaping (_ region: String, AlarmChange) -> Void) {
+    func onAlarmChange(_ listener: @escaping (_ region: String, AlarmChange) -> Void) {
         self.listeners.append(listener)
     }
 
@@ -65,27 +65,27 @@ public import Primitives
                 input: input,
                 in: call.region
             ) {
-                return conversation.reply(output, id: id)
+                return conversation.makeReply(output, requestID: id)
             }
-            if let output = try self.performOnDashboards(conversation.operation, input) {
-                return conversation.reply(output, id: id)
+            if let output = try self.handleDashboardCall(conversation.operation, input: input) {
+                return conversation.makeReply(output, requestID: id)
             }
             if Self.readOperations.contains(conversation.operation) { await self.collectUsage() }
             let now = self.context.now
-            let output = try self[call.region].perform(conversation.operation, input, at: now)
-            self.saveAndNotify(self[call.region].drainChanges(), in: call.region)
-            return conversation.reply(output, id: id)
+            let output = try self[call.region].performOperation(conversation.operation, input: input, at: now)
+            self.publishAlarmChanges(self[call.region].drainChanges(), in: call.region)
+            return conversation.makeReply(output, requestID: id)
         } catch {
-            return conversation.reply(error, id: id)
+            return conversation.makeErrorReply(error, requestID: id)
         }
     }
 
     /// Performs a dashboard operation, or returns nil for any other operation.
-    private func performOnDashboards(_ operation: String, _ input: JSONValue) throws(ServiceFailure)
+    private func handleDashboardCall(_ operation: String, input: JSONValue) throws(ServiceFailure)
         -> JSONValue?
     {
         let revision = self.dashboards.revision
-        let output = try self.dashboards.perform(operation, input, at: self.context.now)
+        let output = try self.dashboards.performOperation(operation, input: input, at: self.context.now)
         if self.dashboards.revision != revision {
             self.context.store.save(self.dashboards.definitions, as: Self.dashboardsName)
         }
@@ -98,16 +98,16 @@ public import Primitives
             self.regions[region] = nil
         }
         for region in regions {
-            self.saveAndNotify(self[region].advance(to: now, lag: Self.evaluationDelay), in: region)
+            self.publishAlarmChanges(self[region].advance(to: now, lag: Self.evaluationDelay), in: region)
         }
     }
 
     /// Creates a region's CloudWatch on first use and restores its saved alarms.
-    private func loadIfNeeded(_ region: String) {
+    private func loadRegionIfNeeded(_ region: String) {
         guard self.regions.index(forKey: region) == nil else { return }
         var watch = CloudWatch(region: region)
         let definitions = self.context.store.load("alarms-" + region) ?? []
-        for failure in watch.restore(definitions, at: self.context.now) {
+        for failure in watch.restoreAlarms(definitions, at: self.context.now) {
             self.context.logEvent("could not restore an alarm in \(region): \(failure)")
         }
         self.savedRevisions[region] = watch.revision
@@ -115,7 +115,7 @@ public import Primitives
     }
 
     /// Saves the alarms of a region, if their definitions have changed.
-    public func save(_ region: String) {
+    public func saveAlarms(in region: String) {
         if self.savedRevisions[region] != self[region].revision {
             self.savedRevisions[region] = self[region].revision
             self.context.store.save(self[region].definitions, as: "alarms-" + region)
@@ -123,8 +123,8 @@ public import Primitives
     }
 
     /// Saves the alarm definitions and notifies listeners of state changes.
-    private func saveAndNotify(_ changes: [AlarmChange], in region: String) {
-        self.save(region)
+    private func publishAlarmChanges(_ changes: [AlarmChange], in region: String) {
+        self.saveAlarms(in: region)
         for change in changes {
             for listener in self.listeners { listener(region, change) }
         }

@@ -11,8 +11,8 @@ import Telemetry
 struct InsightRules {
     private struct Rule {
         var name: String
-        var kind: HotKeys.Rule
-        var resource: CapacityResource
+        var kind: HotKeys.RankingKind
+        var resource: TableOrIndexCapacity
     }
 
     private static let metrics = [
@@ -28,13 +28,13 @@ struct InsightRules {
         async throws(ServiceFailure) -> JSONValue?
     {
         switch operation {
-        case "DescribeInsightRules": return try await self.describe(input, in: region)
-        case "GetInsightRuleReport": return try await self.report(input, in: region)
+        case "DescribeInsightRules": return try await self.describeRules(input, in: region)
+        case "GetInsightRuleReport": return try await self.getRuleReport(input, in: region)
         default: return nil
         }
     }
 
-    private func describe(_ input: JSONValue, in region: String) async throws(ServiceFailure)
+    private func describeRules(_ input: JSONValue, in region: String) async throws(ServiceFailure)
         -> JSONValue
     {
         let limit = try Self.intParameter("MaxResults", of: input, in: 1...500) ?? 500
@@ -42,14 +42,14 @@ struct InsightRules {
         guard after.isEmpty || after.hasPrefix("DynamoDBContributorInsights-") else {
             throw ServiceFailure("InvalidNextToken", "The next token is not valid.")
         }
-        let rules = await self.rules(in: region).filter { $0.name > after }
-        var output: JSONValue = ["InsightRules": .array(rules.prefix(limit).map(Self.json))]
+        let rules = await self.listRules(in: region).filter { $0.name > after }
+        var output: JSONValue = ["InsightRules": .array(rules.prefix(limit).map(Self.encodeRule))]
         if rules.count > limit { output["NextToken"] = .string(rules[limit - 1].name) }
         return output
     }
 
     /// Serves `GetInsightRuleReport`, with contributor values that are guaranteed lower bounds.
-    private func report(_ input: JSONValue, in region: String) async throws(ServiceFailure)
+    private func getRuleReport(_ input: JSONValue, in region: String) async throws(ServiceFailure)
         -> JSONValue
     {
         for name in ["RuleName", "StartTime", "EndTime", "Period"] where input[name] == nil {
@@ -58,46 +58,46 @@ struct InsightRules {
         let period = try Self.intParameter("Period", of: input, in: 1...Int(Int32.max)) ?? 60
         let limit = try Self.intParameter("MaxContributorCount", of: input, in: 1...100) ?? 10
         let times = ["StartTime", "EndTime"].map { min(max(input[$0]?.real ?? 0, 0), 1e10) }
-        guard times[0] < times[1] else { throw Self.invalid("StartTime must be before EndTime.") }
-        guard input.texts("Metrics").allSatisfy(Self.metrics.contains) else {
-            throw Self.invalid("Metrics must be among \(Self.metrics.joined(separator: ", ")).")
+        guard times[0] < times[1] else { throw Self.invalidParameterError("StartTime must be before EndTime.") }
+        guard input.stringArrayMember("Metrics").allSatisfy(Self.metrics.contains) else {
+            throw Self.invalidParameterError("Metrics must be among \(Self.metrics.joined(separator: ", ")).")
         }
         let order = input["OrderBy"]?.string ?? "Sum"
         guard order == "Sum" || order == "Maximum" else {
-            throw Self.invalid("OrderBy must be Sum or Maximum.")
+            throw Self.invalidParameterError("OrderBy must be Sum or Maximum.")
         }
         let name = input["RuleName"]?.string ?? ""
-        guard let rule = await self.rules(in: region).first(where: { $0.name == name }) else {
+        guard let rule = await self.listRules(in: region).first(where: { $0.name == name }) else {
             let message = "The rule \(name.prefix(128)) does not exist."
             throw ServiceFailure("ResourceNotFoundException", message, status: 404)
         }
-        let points = self.points(of: rule, from: times[0], to: times[1], period: UInt64(period))
-        return self.reportJSON(points, rule: rule, limit: limit, byMaximum: order == "Maximum", metrics: input.texts("Metrics"))
+        let points = self.hotKeysByPeriod(of: rule, from: times[0], to: times[1], period: UInt64(period))
+        return self.encodeReport(points, rule: rule, limit: limit, byMaximum: order == "Maximum", metrics: input.stringArrayMember("Metrics"))
     }
 
-    private func rules(in region: String) async -> [Rule] {
+    private func listRules(in region: String) async -> [Rule] {
         await self.usage.collect()
-        return (self.usage.resources(in: region) ?? []).flatMap { resource in
+        return (self.usage.tablesAndIndexes(in: region) ?? []).flatMap { resource in
             resource.insightRules.compactMap { name in
                 name.split(separator: "-").dropFirst().first
-                    .flatMap { HotKeys.Rule(rawValue: String($0)) }
+                    .flatMap { HotKeys.RankingKind(rawValue: String($0)) }
                     .map { Rule(name: name, kind: $0, resource: resource) }
             }
         }.sorted { $0.name < $1.name }
     }
 
     /// Returns the periods in which the rule recorded keys, oldest first.
-    private func points(of rule: Rule, from: Double, to: Double, period: UInt64)
+    private func hotKeysByPeriod(of rule: Rule, from: Double, to: Double, period: UInt64)
         -> [(second: UInt64, keys: HotKeys)]
     {
         let start = UInt64(from) - UInt64(from) % (period < 60 ? 10 : 60)
-        let ranking = UsageRound.Ranking(
+        let ranking = UsagePollResult.HotKeyRankingID(
             subject: rule.resource.subject,
             rule: rule.kind,
             insightRule: rule.name
         )
         var points: [(second: UInt64, keys: HotKeys)] = []
-        for slice in self.usage.log.slices(from: start * 1_000_000_000, to: UInt64(to * 1e9)) {
+        for slice in self.usage.log.buckets(from: start * 1_000_000_000, to: UInt64(to * 1e9)) {
             guard let keys = slice.keys[ranking] else { continue }
             let second = start + (slice.start / 1_000_000_000 - start) / period * period
             if points.last?.second != second { points.append((second, HotKeys())) }
@@ -106,7 +106,7 @@ struct InsightRules {
         return points
     }
 
-    private func reportJSON(
+    private func encodeReport(
         _ points: [(second: UInt64, keys: HotKeys)],
         rule: Rule,
         limit: Int,
@@ -118,23 +118,23 @@ struct InsightRules {
         var merged = HotKeys()
         for point in points { merged.mergeAndTrim(point.keys) }
         let ranked = merged.hottest.map { key -> (key: HotKeys.Key, rank: UInt64) in
-            let most = { points.compactMap { $0.keys[key.text]?.least }.max() ?? 0 }
-            return (key, byMaximum ? most() : key.least)
+            let most = { points.compactMap { $0.keys[key.text]?.minWeight }.max() ?? 0 }
+            return (key, byMaximum ? most() : key.minWeight)
         }.sorted { $0.rank > $1.rank }
         let contributors = ranked.prefix(limit).map { key, _ -> JSONValue in
             let datapoints = points.compactMap { second, keys -> JSONValue? in
                 keys[key.text].map {
-                    ["Timestamp": .integer(second), "ApproximateValue": value($0.least)]
+                    ["Timestamp": .integer(second), "ApproximateValue": value($0.minWeight)]
                 }
             }
             return [
-                "Keys": .array(Self.keyValues(of: key.text, rule: rule).map { .string($0) }),
-                "ApproximateAggregateValue": value(key.least),
+                "Keys": .array(Self.splitKeyValues(of: key.text, rule: rule).map { .string($0) }),
+                "ApproximateAggregateValue": value(key.minWeight),
                 "Datapoints": .array(datapoints),
             ]
         }
         let datapoints = points.map { second, keys -> JSONValue in
-            let most = value(keys.hottest.first?.least ?? 0)
+            let most = value(keys.hottest.first?.minWeight ?? 0)
             let known: JSONValue = [
                 "UniqueContributors": .real(Double(keys.keyCount)), "Sum": value(keys.total),
                 "MaxContributorValue": most, "Maximum": most,
@@ -155,7 +155,7 @@ struct InsightRules {
     /// Splits a key's text into the partition key and the optional sort key.
     ///
     /// A multi-attribute key keeps its `|` separators.
-    private static func keyValues(of text: String, rule: Rule) -> [String] {
+    private static func splitKeyValues(of text: String, rule: Rule) -> [String] {
         let parts = text.utf8.split(separator: UInt8(ascii: "|"), omittingEmptySubsequences: false)
             .map { String(decoding: $0, as: UTF8.self) }
         let count = rule.resource.partitionKey.count
@@ -167,7 +167,7 @@ struct InsightRules {
         }
     }
 
-    private static func json(_ rule: Rule) -> JSONValue {
+    private static func encodeRule(_ rule: Rule) -> JSONValue {
         let definition: JSONValue = [
             "Schema": ["Name": "ServiceLogRule", "Version": 1],
             "ManagedRuleSource": "DynamoDB",
@@ -185,12 +185,12 @@ struct InsightRules {
     {
         guard let given = input[name] else { return nil }
         guard let count = given.int, range.contains(count) else {
-            throw Self.invalid("\(name) must be from \(range.lowerBound) to \(range.upperBound).")
+            throw Self.invalidParameterError("\(name) must be from \(range.lowerBound) to \(range.upperBound).")
         }
         return count
     }
 
-    private static func invalid(_ message: String) -> ServiceFailure {
+    private static func invalidParameterError(_ message: String) -> ServiceFailure {
         ServiceFailure("InvalidParameterValue", message)
     }
 }

@@ -11,7 +11,7 @@ import Topology
 /// Gives FIS experiments the cluster's inventory of targets, and injects their faults.
 @MainLoop struct FISFaultAdapter {
     private let faults: FaultController
-    private var processes: Processes { self.faults.processes }
+    private var processes: ClusterProcessManager { self.faults.processes }
     private var cluster: ClusterContext { self.faults.cluster }
 
     init(of faults: FaultController) { self.faults = faults }
@@ -21,7 +21,7 @@ import Topology
 
     // MARK: Inventory
 
-    func inventory(of region: String, withTables: Bool) async throws(FaultError) -> FISTargetInventory {
+    func fetchTargetInventory(of region: String, withTables: Bool) async throws(FaultError) -> FISTargetInventory {
         let zones = self.processes.members.filter { $0.region == region }.map {
             region + $0.node.zone
         }
@@ -33,14 +33,14 @@ import Topology
         guard withTables else { return inventory }
         // Query the nodes directly: the endpoint may be faulty, and counts every request.
         for node in self.processes.members where node.region == region && node.shouldRespond {
-            guard let tables = await self.globalTables(at: node.port, in: region) else { continue }
+            guard let tables = await self.fetchGlobalTables(at: node.port, in: region) else { continue }
             inventory.globalTables = tables
             return inventory
         }
         throw FaultError("cannot list tables: no node in \(region) responds")
     }
 
-    private func globalTables(
+    private func fetchGlobalTables(
         at port: UInt16,
         in region: String
     ) async -> [(name: String, tags: [Tag])]? {
@@ -49,22 +49,22 @@ import Topology
         guard let status, status.ready else { return nil }
         var tables: [(name: String, tags: [Tag])] = []
         for table in status.tables where table.replicas.count > 1 && table.status != "DELETING" {
-            guard let tags = await self.tags(of: table.name, in: region) else { return nil }
+            guard let tags = await self.fetchTags(of: table.name, in: region) else { return nil }
             tables.append((table.name, tags))
         }
         return tables
     }
 
     /// Returns nil if no node responds; a table that is being created or deleted has no tags.
-    private func tags(of table: String, in region: String) async -> [Tag]? {
+    private func fetchTags(of table: String, in region: String) async -> [Tag]? {
         let client = self.processes.regionClient
         var query: JSONValue = ["ResourceArn": .string(FISTargetInventory.arn(of: table, in: region))]
         var tags: [Tag] = []
         repeat {
-            guard let page = await client.send("ListTagsOfResource", query, in: region),
+            guard let page = await client.sendRequest("ListTagsOfResource", body: query, in: region),
                 [nil, "ResourceNotFoundException"].contains(page.errorName)
             else { return nil }
-            tags += page.list("Tags").map {
+            tags += page.arrayMember("Tags").map {
                 Tag($0["Key"]?.string ?? "", $0["Value"]?.string ?? "")
             }
             query["NextToken"] = page["NextToken"]
@@ -74,22 +74,22 @@ import Topology
 
     // MARK: Faults
 
-    /// Returns when the fault is verified; it starts only if `isWanted` returns true then.
-    func inject(
-        _ disruption: Disruption,
+    /// Returns when the fault is verified; it starts only if `isRequested` returns true then.
+    func injectFault(
+        _ disruption: FISDisruption,
         lasting span: Nanoseconds,
         isWanted: @escaping @MainLoop () -> Bool
     ) async throws(FaultError) -> ActiveFault {
-        var request = FaultRequest(Self.spec(disruption))
+        var request = FaultRequest(Self.makeFaultSpec(for: disruption))
         request.timing.forMs = max(1, span / 1_000_000)
         // FIS applies the time scale itself.
         request.timing.isUnscaled = true
         return try await self.faults.scheduler.inject(request, isWanted: isWanted)
     }
 
-    func heal(_ fault: ActiveFault) async { _ = await self.faults.scheduler.heal([fault]) }
+    func healFault(_ fault: ActiveFault) async { _ = await self.faults.scheduler.healFaults([fault]) }
 
-    private static func spec(_ disruption: Disruption) -> FaultSpec {
+    private static func makeFaultSpec(for disruption: FISDisruption) -> FaultSpec {
         switch disruption {
         case .pauseReplication(let tables, let region):
             .pauseReplication(.init { ($0.a, $0.tables) = (region, tables) })

@@ -37,24 +37,24 @@ import Primitives
 
     func respond(to call: ServiceCall) async -> ServiceReply {
         let now = self.context.now
-        var injector = self.injectors.removeValue(forKey: call.region) ?? self.load(call.region)
+        var injector = self.injectors.removeValue(forKey: call.region) ?? self.loadInjector(of: call.region)
         let reply = injector.respond(to: call, at: now)
         self.injectors[call.region] = injector
-        self.advance()
+        self.advanceExperiments()
         return reply
     }
 
     /// Does nothing: the host runs its own, faster timer while an experiment is active.
     func tick(now: WallTime) {}
 
-    private func load(_ region: String) -> FaultInjector {
+    private func loadInjector(of region: String) -> FaultInjector {
         let (now, saved) = (self.context.now, self.context.store.load("fis-\(region)"))
         return FaultInjector(region: region, seed: .random(in: 0 ... .max), saved: saved, at: now)
     }
 
     // MARK: Rounds
 
-    private func advance() {
+    private func advanceExperiments() {
         // The next start corrects the saved state of any experiment that was still running.
         guard !self.adapter.isClosed else { return }
         let (now, present) = (self.context.now, self.context.regions())
@@ -68,14 +68,14 @@ import Primitives
             }
             let alarms = self.alarmStates(of: self.injectors[region]?.watchedAlarms ?? [], from: region)
             for effect in self.injectors[region]?.advance(to: now, alarms: alarms) ?? [] {
-                self.perform(effect, in: region)
+                self.performEffect(effect, in: region)
             }
             self.saveIfChanged(region)
         }
         guard self.timer == nil, !self.injectors.values.allSatisfy(\.isIdle) else { return }
-        self.timer = self.context.loop.timer(afterNanoseconds: Self.pollInterval) {
+        self.timer = self.context.loop.startTimer(afterNanoseconds: Self.pollInterval) {
             self.timer = nil
-            self.advance()
+            self.advanceExperiments()
         }
     }
 
@@ -118,53 +118,53 @@ import Primitives
 
     // MARK: Effects
 
-    private func perform(_ effect: FISEffect, in region: String) {
+    private func performEffect(_ effect: FISEffect, in region: String) {
         switch effect {
         case .logEvent(let text): self.context.logEvent(text)
         case .fetchInventory(let experiment, let withTables):
-            MainLoop.start {
+            MainLoop.startTask {
                 await self.fetchInventory(for: experiment, in: region, withTables: withTables)
             }
         case .inject(let action, let disruption, let span):
-            MainLoop.start {
-                await self.inject(disruption, lasting: span, for: action, in: region)
+            MainLoop.startTask {
+                await self.injectFault(disruption, lasting: span, for: action, in: region)
             }
         case .heal(let action):
             guard let fault = self.faults.first(where: { $0.action == action })?.fault else {
                 return
             }
-            MainLoop.start {
-                await self.adapter.heal(fault)
-                self.advance()
+            MainLoop.startTask {
+                await self.adapter.healFault(fault)
+                self.advanceExperiments()
             }
         }
     }
 
     private func fetchInventory(for experiment: String, in region: String, withTables: Bool) async {
         do throws(FaultError) {
-            let inventory = try await self.adapter.inventory(of: region, withTables: withTables)
+            let inventory = try await self.adapter.fetchTargetInventory(of: region, withTables: withTables)
             self.injectors[region]?.resolveTargets(in: inventory, for: experiment, at: self.context.now)
         } catch {
-            self.injectors[region]?.fail(experiment, because: error.message, at: self.context.now)
+            self.injectors[region]?.failTargetResolution(experiment, because: error.message, at: self.context.now)
         }
-        self.advance()
+        self.advanceExperiments()
     }
 
-    private func inject(
-        _ disruption: Disruption,
+    private func injectFault(
+        _ disruption: FISDisruption,
         lasting span: Nanoseconds,
         for action: ActionID,
         in region: String
     ) async {
         let update: FISFaultUpdate
         do throws(FaultError) {
-            let fault = try await self.adapter.inject(disruption, lasting: span) {
+            let fault = try await self.adapter.injectFault(disruption, lasting: span) {
                 self.injectors[region]?.needsInjection(action) == true
             }
             self.faults.append((region, action, fault))
             let started = ActionFault {
                 ($0.id, $0.title, $0.measurements) = (
-                    fault.name, fault.fault.title, fault.proof ?? []
+                    fault.name, fault.fault.title, fault.startMeasurements ?? []
                 )
             }
             update = .injected(JSONValue(encoding: started))
@@ -172,6 +172,6 @@ import Primitives
             update = .rejected(error.message)
         }
         self.injectors[region]?.handleFaultUpdate(update, of: action, at: self.context.now)
-        self.advance()
+        self.advanceExperiments()
     }
 }

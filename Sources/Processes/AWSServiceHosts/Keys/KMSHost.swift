@@ -13,11 +13,11 @@ import Topology
 @MainLoop public final class KMSHost: ServiceHost {
     public let signingName = "kms"
     private let context: ServiceContext
-    private let processes: Processes
+    private let processes: ClusterProcessManager
     private var cluster: ClusterContext { self.processes.cluster }
     private let backups: BackupHost
     private lazy var archiver = TableArchiver(self, self.context, self.processes, self.backups)
-    public private(set) var regions: [RegionKeys]
+    public private(set) var regions: [RegionalKeyStore]
     /// Counts the key changes that nodes must reload.
     private var revision = 0
     /// The revision that each node has loaded; a starting process reads the latest by itself.
@@ -26,19 +26,19 @@ import Topology
     /// Whether the key file is up to date; nodes learn of keys only from that file.
     private var isSaved = true
 
-    init(_ context: ServiceContext, _ processes: Processes, _ backups: BackupHost) {
+    init(_ context: ServiceContext, _ processes: ClusterProcessManager, _ backups: BackupHost) {
         self.context = context
         self.processes = processes
         self.backups = backups
-        let saved = context.store.load(RegionKeys.storeName) ?? [:]
-        self.regions = RegionKeys.all(saved: saved)
+        let saved = context.store.load(RegionalKeyStore.storeName) ?? [:]
+        self.regions = RegionalKeyStore.decodeAll(from: saved)
         processes.hosts?.keys = SavedKeys(saved)
-        processes.hosts?.onNewerKeys = { [unowned self] in self.adopt($0) }
+        processes.hosts?.onNewerKeys = { [unowned self] in self.adoptKeys($0) }
         backups.keys = KMSKeyStates(self.regions)
     }
 
-    subscript(region: String) -> RegionKeys {
-        get { self.regions.first { $0.region == region } ?? RegionKeys(region: region) }
+    subscript(region: String) -> RegionalKeyStore {
+        get { self.regions.first { $0.region == region } ?? RegionalKeyStore(region: region) }
         set {
             guard newValue != self[region] else { return }
             self.saveKeys(self.regions.filter { $0.region != region } + [newValue])
@@ -46,20 +46,20 @@ import Topology
     }
 
     /// Adopts the keys of another supervisor.
-    public func adopt(_ keys: SavedKeys) {
+    public func adoptKeys(_ keys: SavedKeys) {
         self.processes.hosts?.keys = keys
-        self.saveKeys(RegionKeys.all(saved: keys.json))
+        self.saveKeys(RegionalKeyStore.decodeAll(from: keys.json))
     }
 
-    private func saveKeys(_ regions: [RegionKeys]) {
+    private func saveKeys(_ regions: [RegionalKeyStore]) {
         self.regions = regions
-        let saved = RegionKeys.saved(regions)
-        let shared = self.processes.hosts?.keys.replaced(by: saved, at: TimeText.now)
-        self.isSaved = self.context.store.save(shared?.json ?? saved, as: RegionKeys.storeName)
+        let saved = RegionalKeyStore.encodeAll(regions)
+        let shared = self.processes.hosts?.keys.nextVersion(regions: saved, at: LocalTimeFormat.now)
+        self.isSaved = self.context.store.save(shared?.json ?? saved, as: RegionalKeyStore.storeName)
         if self.isSaved, let shared { self.processes.hosts?.keys = shared }
-        let book = KMSKeyStates(regions)
-        if book != self.backups.keys { self.revision += 1 }
-        self.backups.keys = book
+        let states = KMSKeyStates(regions)
+        if states != self.backups.keys { self.revision += 1 }
+        self.backups.keys = states
     }
 
     public func respond(to call: ServiceCall) async -> ServiceReply {
@@ -71,7 +71,7 @@ import Topology
                 throw ServiceFailure("SerializationException", "The request cannot be read.")
             }
             if ["DisableKey", "ScheduleKeyDeletion"].contains(call.operation) {
-                try self.checkVersions()
+                try self.requireNodeKMSSupport()
             }
             output = try self[call.region].handleRequest(call.operation, input, time, at: self.context.now)
             guard self.isSaved || self.regions == former else {
@@ -91,9 +91,9 @@ import Topology
     }
 
     /// Rejects key revocation while a node runs a binary that cannot read the resulting records.
-    private func checkVersions() throws(ServiceFailure) {
+    private func requireNodeKMSSupport() throws(ServiceFailure) {
         let older = self.processes.members.map(\.name).first {
-            self.processes.programs.program(of: $0).formats.newest < Formats.longTimeouts
+            self.processes.binaries.binary(forNode: $0).formats.newest < FormatVersions.longTimeouts
         }
         guard let older else { return }
         let text =
@@ -107,12 +107,12 @@ import Topology
         let present = self.regions.filter { self.context.regions().contains($0.region) }
         if present.count < self.regions.count || !self.isSaved { self.saveKeys(present) }
         for region in present.map(\.region) {
-            for key in self[region].advance(to: now) { self.context.logEvent("\(key) is Deleted") }
-            self.archiver.checkRegion(region)
+            for key in self[region].deleteDueKeys(at: now) { self.context.logEvent("\(key) is Deleted") }
+            self.archiver.archiveDueTables(in: region)
         }
         guard !self.isCatchingUp, !self.staleNodes.isEmpty else { return }
         self.isCatchingUp = true
-        MainLoop.start {
+        MainLoop.startTask {
             await self.reloadKeysOnNodes()
             self.isCatchingUp = false
         }
@@ -129,7 +129,7 @@ import Topology
     public func reloadKeysOnNodes() async {
         let (nodes, revision) = (self.staleNodes, self.revision)
         await self.processes.hosts?.sendCommand(to: nodes.map(\.index))
-        let requests = nodes.map { NodeAPI.reloadKeys.request(port: $0.port) }
+        let requests = nodes.map { NodeAPI.reloadKeys.makeRequest(port: $0.port) }
         for (node, result) in zip(nodes, await self.cluster.http.sendAll(requests)) {
             // An earlier binary does not have this route.
             guard let status = try? result.get().status, [200, 404].contains(status) else {

@@ -15,16 +15,16 @@ import Topology
 @MainLoop final class TableArchiver {
     private unowned let host: KMSHost
     private let context: ServiceContext
-    private let processes: Processes
+    private let processes: ClusterProcessManager
     private var cluster: ClusterContext { self.processes.cluster }
     private let backups: BackupHost
-    private var busy: Set<String> = []
+    private var busyRegions: Set<String> = []
     /// The key losses whose tables have all been handled, by region.
     ///
     /// No other table can start to use such a key.
     private var handledKeyLosses: [String: [String: WallTime]] = [:]
 
-    init(_ host: KMSHost, _ context: ServiceContext, _ processes: Processes, _ backups: BackupHost)
+    init(_ host: KMSHost, _ context: ServiceContext, _ processes: ClusterProcessManager, _ backups: BackupHost)
     {
         self.host = host
         self.context = context
@@ -33,23 +33,23 @@ import Topology
     }
 
     /// Starts a region's pending archival work, unless it is already in flight.
-    func checkRegion(_ region: String) {
-        let overdue = self.overdueKeys(in: region)
+    func archiveDueTables(in region: String) {
+        let overdue = self.keysDueForArchival(in: region)
         let hasNewLosses = overdue.contains { self.handledKeyLosses[region]?[$0.key] != $0.value }
         guard hasNewLosses || self.host[region].archivals.contains(where: { !$0.isDone }),
-            self.busy.insert(region).inserted
+            self.busyRegions.insert(region).inserted
         else { return }
-        MainLoop.start {
+        MainLoop.startTask {
             if hasNewLosses, await self.startDueArchivals(in: region) { self.handledKeyLosses[region] = overdue }
             for archival in self.host[region].archivals where !archival.isDone {
                 await self.advanceBackup(of: archival, in: region)
             }
             await self.host.reloadKeysOnNodes()
-            self.busy.remove(region)
+            self.busyRegions.remove(region)
         }
     }
 
-    private func overdueKeys(in region: String) -> [String: WallTime] {
+    private func keysDueForArchival(in region: String) -> [String: WallTime] {
         self.host[region].keysDueForArchival(self.cluster.topology.tables.time, at: self.context.now)
     }
 
@@ -57,17 +57,17 @@ import Topology
     ///
     /// - Returns: whether no table is left for later.
     private func startDueArchivals(in region: String) async -> Bool {
-        guard let names = await self.tables(in: region) else { return false }
+        guard let names = await self.listTables(in: region) else { return false }
         self.host[region].archivals.removeAll { !names.contains($0.table) }
         var isComplete = true
         for name in names {
-            guard let table = await self.processes.regionClient.describe(name, in: region)
+            guard let table = await self.processes.regionClient.describeTable(name, in: region)
             else {
                 isComplete = false
                 continue
             }
             guard let key = table["SSEDescription"]?["KMSMasterKeyArn"]?.string,
-                self.overdueKeys(in: region)[key] != nil, let id = table["TableId"]?.string,
+                self.keysDueForArchival(in: region)[key] != nil, let id = table["TableId"]?.string,
                 !self.host[region].archivals.contains(where: { $0.tableID == id })
             else { continue }
             // A replica leaves its group first.
@@ -88,10 +88,10 @@ import Topology
         return isComplete
     }
 
-    private func tables(in region: String) async -> [String]? {
+    private func listTables(in region: String) async -> [String]? {
         var pages = ListTablesPaginator()
         while let request = pages.nextRequest {
-            let page = await self.processes.regionClient.send("ListTables", request, in: region)
+            let page = await self.processes.regionClient.sendRequest("ListTables", body: request, in: region)
             guard let page, page["TableNames"]?.array != nil else { return nil }
             pages.add(page)
         }
@@ -103,7 +103,7 @@ import Topology
         var next: TableArchival? = archival
         var request: JSONValue = ["TableName": .string(archival.table)]
         let response = await self.processes.regionClient
-            .send("DescribeTable", request, in: region)
+            .sendRequest("DescribeTable", body: request, in: region)
         guard let response, response["Table"] != nil || response.isNotFound else { return }
         if response["Table"]?["TableId"]?.string != archival.tableID {
             next = nil

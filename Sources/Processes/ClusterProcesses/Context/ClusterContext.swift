@@ -17,12 +17,12 @@ public import Topology
     /// When the supervisor started, on the loop's clock.
     public let startedAt: UInt64
     public let membership: Membership
-    public let store: ClusterStore
-    public let run = RunState()
+    public let store: ClusterFileStore
+    public let runState = ClusterRunState()
     public let log = EventLog()
 
     public init(
-        _ file: Topology,
+        _ declaredTopology: Topology,
         _ ports: ClusterPorts,
         _ options: SupervisorOptions,
         style: TextStyle,
@@ -31,14 +31,14 @@ public import Topology
         (self.loop, self.options, self.style) = (loop, options, style)
         self.http = HTTPClient(loop, keepsConnections: true)
         self.startedAt = loop.now
-        self.membership = Membership(file, options.admission.membership, ports)
-        self.store = ClusterStore(options, self.membership, self.log, style: style, on: loop)
+        self.membership = Membership(declaredTopology, options.startupPlan.membership, ports)
+        self.store = ClusterFileStore(options, self.membership, self.log, style: style, on: loop)
     }
 
     public var directory: ClusterDirectory { self.store.directory }
-    public var phase: ClusterState.Phase { self.run.phase }
-    public var isStopping: Bool { self.run.stopping.isOpen }
-    public var file: Topology { self.membership.file }
+    public var phase: ClusterState.Phase { self.runState.phase }
+    public var isStopping: Bool { self.runState.stopping.isOpen }
+    public var declaredTopology: Topology { self.membership.declaredTopology }
     public var membershipRecord: ClusterMembership { self.membership.record }
     public var topology: Topology { self.membership.topology }
     public var ports: ClusterPorts { self.membership.ports }
@@ -66,21 +66,21 @@ public import Topology
     }
 
     /// Rejects a request that names no region, or an unknown one.
-    public func check(regions: [String]) throws(APIError) {
+    public func validateRegions(_ regions: [String]) throws(APIError) {
         let known = self.regionNames
         let others = "; regions are " + known.joined(separator: ", ")
         guard !regions.isEmpty else { throw APIError(400, "no region given" + others) }
         guard let unknown = regions.first(where: { !known.contains($0) }) else { return }
-        let clause = Suggestion.suffix(for: unknown, among: known, otherwise: others)
+        let clause = SpellingSuggestion.didYouMeanSuffix(for: unknown, among: known, otherwise: others)
         throw APIError(400, "there is no region \(unknown)" + clause)
     }
 
     /// The commands that discard a region's data and start it again.
-    public func resetCommands(for region: String) -> String {
-        let start = self.options.start.line(
+    public func regionResetCommandLine(for region: String) -> String {
+        let start = self.options.start.commandLine(
             without: StartCommand.dataResetOptions,
             // Nodes on other hosts can only be erased all together.
-            adding: [self.file.hasHosts ? ("--fresh", "") : ("--fresh-region", region)]
+            adding: [self.declaredTopology.hasHosts ? ("--fresh", "") : ("--fresh-region", region)]
         )
         return "atoll down\(ClusterDirectory.clusterOption(for: self.options.cluster)); \(start)"
     }

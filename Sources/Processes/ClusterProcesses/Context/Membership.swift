@@ -5,7 +5,7 @@ public import Topology
 /// The current topology: the topology file, and the nodes and regions that are members.
 @MainLoop public final class Membership {
     /// The topology file that was started or applied last, and its bytes.
-    public private(set) var file: Topology
+    public private(set) var declaredTopology: Topology
     public internal(set) var fileText: [UInt8] = []
     /// The members, as stored on disk.
     public private(set) var record: ClusterMembership {
@@ -23,25 +23,25 @@ public import Topology
     /// Serializes membership changes, upgrade steps, snapshots and disk wipes.
     public let changeLock = AsyncMutex()
 
-    init(_ file: Topology, _ record: ClusterMembership, _ ports: ClusterPorts) {
-        (self.file, self.record, self.ports) = (file, record, ports)
+    init(_ declaredTopology: Topology, _ record: ClusterMembership, _ ports: ClusterPorts) {
+        (self.declaredTopology, self.record, self.ports) = (declaredTopology, record, ports)
         self.recordText = Array(record.text.utf8)
-        self.topology = file.applying(record)
+        self.topology = declaredTopology.applying(record)
     }
 
     /// Switches to a later membership that is already on disk, and optionally to another topology
     /// file.
-    public func advance(
+    public func switchMembership(
         to membership: ClusterMembership,
         file: (topology: Topology, text: [UInt8])?,
         ports: ClusterPorts
     ) {
-        if let file { (self.file, self.fileText) = file }
+        if let file { (self.declaredTopology, self.fileText) = file }
         (self.record, self.ports) = (membership, ports)
-        self.topology = self.file.applying(membership)
+        self.topology = self.declaredTopology.applying(membership)
         self.revision += 1
     }
 
     /// Records that a region has served, so that none of its nodes bootstraps it again.
-    public func markBootstrapped(_ region: String) { self.record.markEstablished(region) }
+    public func markBootstrapped(_ region: String) { self.record.markRegionBootstrapped(region) }
 }

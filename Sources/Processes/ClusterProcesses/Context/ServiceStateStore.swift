@@ -7,23 +7,23 @@ public import JSON
     /// Whether a saved file must survive a power cut.
     public let isSynced: Bool
     /// False once the directory has been deleted or replaced.
-    private let isOurs: () -> Bool
+    private let ownsDirectory: () -> Bool
     private let warn: (String) -> Void
     private var hasFailed = false
 
     init(
         folder: String,
         isSynced: Bool,
-        isOurs: @escaping () -> Bool,
+        ownsDirectory: @escaping () -> Bool,
         warn: @escaping (String) -> Void
     ) {
         self.folder = folder
         self.isSynced = isSynced
-        self.isOurs = isOurs
+        self.ownsDirectory = ownsDirectory
         self.warn = warn
     }
 
-    private func path(_ name: String) -> String { "\(self.folder)/\(name).json" }
+    private func filePath(for name: String) -> String { "\(self.folder)/\(name).json" }
 
     /// Returns a saved file, or nil if there is none.
     ///
@@ -32,7 +32,7 @@ public import JSON
         _ name: String,
         advice: String = "create the resources that it defined again"
     ) -> JSONValue? {
-        let path = self.path(name)
+        let path = self.filePath(for: name)
         guard Files.exists(path) else { return nil }
         if let json = try? JSONValue(parsing: Files.read(path)) { return json }
         var number = 1
@@ -48,16 +48,16 @@ public import JSON
     /// - Returns: whether the file was saved.
     @discardableResult
     public func save(_ value: JSONValue, as name: String) -> Bool {
-        guard self.isOurs() else { return false }
+        guard self.ownsDirectory() else { return false }
         do throws(FileError) {
             if !Files.isDirectory(self.folder) {
                 try Files.createDirectory(self.folder)
-                if self.isSynced { try Files.sync(Files.directory(of: self.folder)) }
+                if self.isSynced { try Files.sync(Files.parentDirectory(of: self.folder)) }
             }
             if self.isSynced {
-                try Files.writeDurably(value.serialized(), to: self.path(name))
+                try Files.writeDurably(value.serialized(), to: self.filePath(for: name))
             } else {
-                try Files.write(value.serialized(), to: self.path(name))
+                try Files.write(value.serialized(), to: self.filePath(for: name))
             }
             self.hasFailed = false
         } catch {

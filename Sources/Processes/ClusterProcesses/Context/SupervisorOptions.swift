@@ -8,7 +8,7 @@ public import Tracing
 public struct SupervisorOptions: Sendable {
     public var cluster: String
     /// The membership under which the stored data continues, or a new cluster begins.
-    public var admission: StartupPlan
+    public var startupPlan: StartupPlan
     /// The lock on the cluster's directory.
     public var lock: DirectoryLock
     /// The command line of this start.
@@ -17,7 +17,7 @@ public struct SupervisorOptions: Sendable {
     /// This binary, which the gateway runs too, and the nodes until they are upgraded.
     public var program = AtollBinary.ownPath
     /// Where the history is recorded, as an absolute path.
-    public var recording: Recording?
+    public var recording: HistoryRecordingFiles?
     /// The address on which clients can connect.
     public var address = ListenAddress.loopback
     /// Whether everything ends when standard input closes.
@@ -27,7 +27,7 @@ public struct SupervisorOptions: Sendable {
     /// The `global-endpoint` setting, which overrides the topology file.
     public var routing: String?
     /// The time scale, which overrides the topology file.
-    public var time: TimeScale?
+    public var timeScale: TimeScale?
     /// Where gateway and nodes send spans.
     public var traces: TraceSettings?
     /// Whether `--immediate` overrides the topology file.
@@ -40,12 +40,12 @@ public struct SupervisorOptions: Sendable {
 
     public init(
         cluster: String,
-        admission: StartupPlan,
+        startupPlan: StartupPlan,
         lock: DirectoryLock,
         start: StartCommand,
         portOffset: Int
     ) {
-        (self.cluster, self.admission, self.lock) = (cluster, admission, lock)
+        (self.cluster, self.startupPlan, self.lock) = (cluster, startupPlan, lock)
         (self.start, self.portOffset) = (start, portOffset)
     }
 }

@@ -4,18 +4,18 @@ public import ControlAPI
 
 /// The processes of one DAX cluster, with their status at the latest poll.
 @MainLoop public final class DaxCluster {
-    public private(set) var plan: DaxPlan
+    public private(set) var plan: DaxClusterLayout
     public private(set) var nodes: [DaxProcess]
     /// Counts the plan changes that running processes must reload.
     public private(set) var revision = 0
 
-    init(_ plan: DaxPlan) {
+    init(_ plan: DaxClusterLayout) {
         self.plan = plan
         self.nodes = plan.nodes.map { DaxProcess($0) }
     }
 
     /// Adopts a new plan, and returns the processes that it drops.
-    public func applyPlan(_ plan: DaxPlan) -> [DaxProcess] {
+    public func applyPlan(_ plan: DaxClusterLayout) -> [DaxProcess] {
         guard plan != self.plan else { return [] }
         let former = self.nodes
         self.plan = plan

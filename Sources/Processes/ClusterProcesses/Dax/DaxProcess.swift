@@ -9,9 +9,9 @@ public import Primitives
 ///
 /// It has no durable state, so it is always killed instead of being shut down.
 @MainLoop public final class DaxProcess {
-    public var node: DaxPlan.Node
+    public var node: DaxClusterLayout.Node
     /// Whether the process is frozen with SIGSTOP.
-    public private(set) var isStopped = false
+    public private(set) var isFrozen = false
     /// The status at the latest poll; nil if the process did not respond.
     public private(set) var status: DaxNodeAPI.Status?
     /// A description of how the last process exited.
@@ -28,19 +28,19 @@ public import Primitives
     private var startedAt: UInt64 = 0
     private var policy = RestartPolicy()
 
-    init(_ node: DaxPlan.Node) { self.node = node }
+    init(_ node: DaxClusterLayout.Node) { self.node = node }
 
     public var name: String { self.node.name }
     public var port: UInt16 { self.node.port }
     public var pid: Int32? { self.child?.pid }
     /// Whether the process is running and not frozen, and should therefore respond.
-    public var shouldRespond: Bool { self.child != nil && !self.isStopped && !self.isKilled }
+    public var shouldRespond: Bool { self.child != nil && !self.isFrozen && !self.isKilled }
     /// The position of the primary that this node follows, which may be its own.
     public var primary: Int? { self.status?.primary }
 
     public var state: String {
         guard self.child != nil, !self.isKilled else { return "dead" }
-        guard !self.isStopped else { return "frozen" }
+        guard !self.isFrozen else { return "frozen" }
         guard self.status != nil || !self.hasResponded else { return "silent" }
         return self.primary == nil ? "starting" : "ready"
     }
@@ -54,7 +54,7 @@ public import Primitives
         precondition(self.child == nil, "\(self.name) runs already")
         (self.startedAt, self.hasResponded, self.isKilled) = (loop.now, false, false)
         self.child = try loop.spawn(command) { status, signal in
-            (self.child, self.status, self.isStopped) = (nil, nil, false)
+            (self.child, self.status, self.isFrozen) = (nil, nil, false)
             self.lastExit = ChildProcess.exitDescription(status: status, signal: signal)
             onExit(self.isKilled)
         }
@@ -90,10 +90,10 @@ public import Primitives
     public var isExiting: Bool { self.child != nil && self.isKilled }
 
     /// Freezes or resumes the process.
-    public func setStopped(_ isStopped: Bool) {
-        guard let child = self.child, isStopped != self.isStopped else { return }
-        try? child.kill(isStopped ? SIGSTOP : SIGCONT)
-        (self.isStopped, self.status) = (isStopped, nil)
+    public func setFrozen(_ isFrozen: Bool) {
+        guard let child = self.child, isFrozen != self.isFrozen else { return }
+        try? child.kill(isFrozen ? SIGSTOP : SIGCONT)
+        (self.isFrozen, self.status) = (isFrozen, nil)
     }
 
     var report: DaxClusterStatus.Node {

@@ -13,16 +13,16 @@ import Primitives
 /// A crashed DAX node restarts automatically. Unlike a database node, it has no data that the user
 /// might want to inspect first.
 @MainLoop public final class DaxProcessManager {
-    /// The settings and callbacks that ``Processes`` provides.
+    /// The settings and callbacks that ``ClusterProcessManager`` provides.
     public struct Dependencies {
         /// The directory for configuration files and logs.
         public let folder: String
         public let isClosedInside: Bool
         /// Returns the binary to start; throws if the cluster's directory was deleted or replaced.
         public let program: () throws(ClusterError) -> String
-        public let faultEffect: (DaxPlan.Node) -> ProcessEffect?
+        public let faultEffect: (DaxClusterLayout.Node) -> ProcessEffect?
         /// Called when a node has been removed from its plan.
-        public let onRemoved: (DaxPlan.Node) -> Void
+        public let onRemoved: (DaxClusterLayout.Node) -> Void
         public let logEvent: (String) -> Void
         /// Called when a process may have started or exited.
         public let onChange: () -> Void
@@ -51,7 +51,7 @@ import Primitives
     // MARK: Processes
 
     /// Replaces the clusters of one origin with these.
-    public func setPlans(_ plans: [DaxPlan], from origin: DaxPlan.Origin) {
+    public func setClusterPlans(_ plans: [DaxClusterLayout], from origin: DaxClusterLayout.Origin) {
         let former = self.clusters.filter { $0.plan.origin == origin }
         guard former.count != plans.count || !former.allSatisfy({ plans.contains($0.plan) })
         else { return }
@@ -65,7 +65,7 @@ import Primitives
             self.removed += cluster.nodes
             self.clusters.removeAll { $0 === cluster }
             // A failure to delete only wastes disk space.
-            try? Files.remove(self.folder(of: cluster.plan))
+            try? Files.remove(self.directoryPath(of: cluster.plan))
         }
         for plan in plans where !former.contains(where: { $0.plan.label == plan.label }) {
             self.clusters.append(DaxCluster(plan))
@@ -81,14 +81,14 @@ import Primitives
         guard !self.isStopping else { return }
         for cluster in self.clusters {
             for node in cluster.nodes {
-                let hold = self.dependencies.faultEffect(node.node)
-                if hold == .killed { node.kill() } else { node.setStopped(hold == .stopped) }
+                let effect = self.dependencies.faultEffect(node.node)
+                if effect == .killed { node.kill() } else { node.setFrozen(effect == .stopped) }
                 // A removed process may hold the port until it exits.
-                guard hold == nil, node.pid == nil, node.backoffUntil <= self.loop.now,
+                guard effect == nil, node.pid == nil, node.backoffUntil <= self.loop.now,
                     !self.removed.contains(where: \.isExiting)
                 else { continue }
                 do throws(ClusterError) {
-                    try self.start(node, of: cluster)
+                    try self.startNode(node, of: cluster)
                 } catch {
                     self.scheduleRestart(of: node, reason: error.message)
                 }
@@ -97,10 +97,10 @@ import Primitives
         self.dependencies.onChange()
     }
 
-    private func start(_ node: DaxProcess, of cluster: DaxCluster) throws(ClusterError) {
+    private func startNode(_ node: DaxProcess, of cluster: DaxCluster) throws(ClusterError) {
         let program = try self.dependencies.program()
         let file = try self.writeConfiguration(cluster.plan)
-        let path = "\(self.folder(of: cluster.plan))/\(node.name).log"
+        let path = "\(self.directoryPath(of: cluster.plan))/\(node.name).log"
         let logStart = Files.size(path)
         let arguments = ["dax-node", file, "--place", "\(node.node.index)", "--die-with-parent"]
         node.revision = cluster.revision
@@ -127,7 +127,7 @@ import Primitives
         self.dependencies.logEvent("\(node.name) exited: \(reason); restarting \(when)")
         self.dependencies.onChange()
         // Timers have millisecond resolution, and this one must not fire early.
-        self.loop.timer(afterNanoseconds: pause + .milliseconds(2)) { self.reconcile() }
+        self.loop.startTimer(afterNanoseconds: pause + .milliseconds(2)) { self.reconcile() }
     }
 
     /// Returns once all killed processes have exited.
@@ -145,16 +145,16 @@ import Primitives
 
     // MARK: Files
 
-    private func folder(of plan: DaxPlan) -> String { self.dependencies.folder + "/" + plan.label }
+    private func directoryPath(of plan: DaxClusterLayout) -> String { self.dependencies.folder + "/" + plan.label }
 
     /// Writes a cluster's configuration file, and returns its path.
-    private func writeConfiguration(_ plan: DaxPlan) throws(ClusterError) -> String {
-        let lists = self.folder(of: plan) + "/attribute-lists"
+    private func writeConfiguration(_ plan: DaxClusterLayout) throws(ClusterError) -> String {
+        let lists = self.directoryPath(of: plan) + "/attribute-lists"
         let isClosed = self.dependencies.isClosedInside
-        let bytes = plan.configuration(lists: lists, isClosedInside: isClosed).serialized()
-        let path = self.folder(of: plan) + "/configuration.json"
+        let bytes = plan.nodeConfiguration(lists: lists, isClosedInside: isClosed).serialized()
+        let path = self.directoryPath(of: plan) + "/configuration.json"
         do throws(FileError) {
-            try Files.createDirectory(self.folder(of: plan))
+            try Files.createDirectory(self.directoryPath(of: plan))
             if (try? Files.read(path)) != bytes { try Files.write(bytes, to: path) }
         } catch {
             throw ClusterError(error)
@@ -171,7 +171,7 @@ import Primitives
                 (try? self.writeConfiguration(cluster.plan)) != nil
             else { continue }
             let results = await self.http.sendAll(
-                behind.map { DaxNodeAPI.reload.request(port: $0.port) }
+                behind.map { DaxNodeAPI.reload.makeRequest(port: $0.port) }
             )
             for (node, result) in zip(behind, results) where result.okJSON != nil {
                 node.revision = max(node.revision, revision)
@@ -180,27 +180,27 @@ import Primitives
     }
 
     /// Retries failed starts and reloads; called once a second.
-    public func retryPending() {
+    public func retryStartsAndReloads() {
         guard !self.isEmpty else { return }
         self.reconcile()
-        MainLoop.start { await self.reloadChangedNodes() }
+        MainLoop.startTask { await self.reloadChangedNodes() }
     }
 
     // MARK: Polling
 
     /// Polls the nodes of these clusters for their status.
-    public func poll(_ clusters: [DaxCluster]) async {
+    public func pollNodes(of clusters: [DaxCluster]) async {
         let nodes = clusters.flatMap(\.nodes).filter(\.shouldRespond)
         let (route, pids) = (DaxNodeAPI.status, nodes.map(\.pid))
-        let requests = nodes.map { route.request(port: $0.port, timeoutMilliseconds: 1_000) }
+        let requests = nodes.map { route.makeRequest(port: $0.port, timeoutMilliseconds: 1_000) }
         for (index, result) in await self.http.sendAll(requests).enumerated() {
-            nodes[index].recordStatus(route.response(result), of: pids[index])
+            nodes[index].recordStatus(route.decodeResponse(result), of: pids[index])
         }
     }
 
     /// Polls all clusters, and returns their status.
-    public func status() async -> [DaxClusterStatus] {
-        await self.poll(self.clusters)
+    public func fetchClusterStatuses() async -> [DaxClusterStatus] {
+        await self.pollNodes(of: self.clusters)
         return self.clusters.map(\.status)
     }
 
@@ -211,7 +211,7 @@ import Primitives
         let hint = "Logs: \(self.dependencies.folder)/*/*.log"
         while true {
             await self.reloadChangedNodes()
-            await self.poll(clusters)
+            await self.pollNodes(of: clusters)
             let waiting = self.clusters.filter { one in clusters.contains { $0 === one } }
                 .flatMap { cluster in cluster.nodes.filter { !cluster.isServing($0) } }
                 .filter { self.dependencies.faultEffect($0.node) == nil }
@@ -234,7 +234,7 @@ import Primitives
     }
 
     /// Describes what still differs from the plans, for `atoll heal --all`.
-    public func remainingProblems() async -> [String] {
+    public func findUnhealedProblems() async -> [String] {
         let stopped = self.nodes.compactMap { node -> String? in
             guard let pid = node.pid, ProcessTable.isStopped(pid) else { return nil }
             return "\(node.name) is stopped; to resume it: kill -CONT \(pid)"

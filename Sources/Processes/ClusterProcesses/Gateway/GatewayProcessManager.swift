@@ -9,7 +9,7 @@ public import Primitives
 ///
 /// A gateway that exits before it has ever served is not restarted, and `atoll up` fails.
 @MainLoop public final class GatewayProcessManager {
-    public enum Condition: String {
+    public enum ProcessState: String {
         /// The process is running but does not respond yet.
         case starting
         case ready
@@ -17,28 +17,28 @@ public import Primitives
     }
 
     /// An unexpected exit.
-    public struct Exit {
+    public struct UnexpectedExit {
         /// The cause, such as `killed by signal 9`.
-        public var how: String
+        public var cause: String
         public var at: UInt64
         /// The backoff before the next start.
-        public var pause: Nanoseconds
+        public var backoff: Nanoseconds
         /// The number of consecutive exits, including this one.
-        var inARow: Int
+        var consecutiveCount: Int
     }
 
     /// An event for the supervisor's log.
     public enum Event {
-        case ended(Exit)
+        case ended(UnexpectedExit)
         case cannotStart(ClusterError)
         /// A restarted gateway is serving.
-        case servesAgain(after: Nanoseconds, Exit)
+        case servesAgain(after: Nanoseconds, UnexpectedExit)
         /// The gateway has stopped recording the history, but still serves.
         case historyEnded(String)
     }
 
-    public private(set) var condition = Condition.dead
-    public private(set) var lastExit: Exit?
+    public private(set) var condition = ProcessState.dead
+    public private(set) var lastExit: UnexpectedExit?
     private(set) var restarts = 0
     /// Why recording stopped early; a restarted gateway must not append to that history.
     public private(set) var historyFailure: String?
@@ -81,30 +81,30 @@ public import Primitives
         self.startedAt = self.loop.now
         self.child = try self.launch { [unowned self] in self.handleExit($0) }
         self.condition = .starting
-        MainLoop.start { await self.monitorStartup() }
+        MainLoop.startTask { await self.monitorStartup() }
     }
 
     /// Polls the new process until it responds or exits.
     private func monitorStartup() async {
         let pid = self.pid
         while let pid, self.pid == pid, !self.isStopping {
-            if await self.poll() != nil {
+            if await self.pollGateway() != nil {
                 guard self.pid == pid else { return }
                 self.condition = .ready
                 self.hasServed = true
                 if let end = self.lastExit {
                     self.onEvent(.servesAgain(after: self.loop.now - end.at, end))
                 }
-                return await self.monitorRecording(of: pid)
+                return await self.monitorHistoryRecording(of: pid)
             }
             await self.loop.sleep(milliseconds: 5)
         }
     }
 
     /// Polls for a recording failure, which cannot be learned after the gateway dies.
-    private func monitorRecording(of pid: Int32) async {
+    private func monitorHistoryRecording(of pid: Int32) async {
         while self.pid == pid, !self.isStopping {
-            if let status = await self.poll() {
+            if let status = await self.pollGateway() {
                 guard let history = status.history else { return }
                 if let failure = history.error {
                     self.historyFailure = failure
@@ -120,7 +120,7 @@ public import Primitives
         self.condition = .dead
         guard !self.isStopping else { return }
         let pause = self.policy.recordExit(after: self.loop.now - self.startedAt)
-        let end = Exit(how: how, at: self.loop.now, pause: pause, inARow: self.policy.consecutiveExits)
+        let end = UnexpectedExit(cause: how, at: self.loop.now, backoff: pause, consecutiveCount: self.policy.consecutiveExits)
         self.lastExit = end
         guard self.hasServed else { return }
         self.onEvent(.ended(end))
@@ -129,7 +129,7 @@ public import Primitives
 
     private func restart(after pause: Nanoseconds) {
         guard pause == 0 else {
-            let timer = self.loop.timer(afterNanoseconds: pause) { self.restart(after: 0) }
+            let timer = self.loop.startTimer(afterNanoseconds: pause) { self.restart(after: 0) }
             self.nextStart = (timer, self.loop.now + pause)
             return
         }
@@ -160,10 +160,10 @@ public import Primitives
         self.isStopping = true
         self.nextStart?.timer.cancel()
         self.child?.closeInput()
-        self.signal(SIGTERM)
+        self.sendSignal(SIGTERM)
     }
 
-    public func signal(_ number: Int32) {
+    public func sendSignal(_ number: Int32) {
         // This fails harmlessly if the process has just exited.
         try? self.child?.kill(number)
     }
@@ -175,15 +175,15 @@ public import Primitives
     // MARK: Status
 
     /// Returns the gateway's own status; nil if it does not respond.
-    public func poll() async -> GatewayAPI.Status? {
+    public func pollGateway() async -> GatewayAPI.Status? {
         await self.http.call(GatewayAPI.status, port: self.port, timeoutMilliseconds: 1_000)
     }
 
     /// Polls the gateway; one that runs and does not respond is `silent`.
-    public func status() async -> ClusterStatus.Gateway {
+    public func fetchStatus() async -> ClusterStatus.Gateway {
         var status = self.knownStatus
         guard self.condition == .ready else { return status }
-        if let response = await self.poll() {
+        if let response = await self.pollGateway() {
             status.traces = .some(response.traces)
             return status
         }
@@ -200,7 +200,7 @@ public import Primitives
             status.lastEnd = self.lastExit.map { end in
                 ClusterStatus.Exit {
                     ($0.how, $0.agoMs, $0.inARow) = (
-                        end.how, (now - end.at) / 1_000_000, end.inARow
+                        end.cause, (now - end.at) / 1_000_000, end.consecutiveCount
                     )
                 }
             }

@@ -8,7 +8,7 @@ import Topology
 /// Owns the routing controls, which survive restarts of the gateway and the cluster, and serves the
 /// API of the gateway's global endpoint.
 @MainLoop public final class RoutingController {
-    public enum Rejection: Error {
+    public enum UpdateError: Error {
         case noEndpoint
         case control(RoutingControls.Rejection)
         /// The controls are saved, and the gateway receives them when it responds again.
@@ -17,21 +17,21 @@ import Topology
 
     private static let file = "routing-controls"
 
-    private unowned let processes: Processes
+    private unowned let processes: ClusterProcessManager
     private var cluster: ClusterContext { self.processes.cluster }
     private let store: ServiceStateStore
     public private(set) var controls: RoutingControls
-    private var checks = false
+    private var runsHealthChecks = false
     /// The routing controls that the gateway has confirmed; nil while they are unknown.
     private var confirmedRouting: GatewayAPI.RoutingRequest?
     /// Serializes updates, so that they reach the gateway in order.
     private let updateLock = AsyncMutex()
 
     /// Loads the saved controls; the cluster's directory must already be prepared.
-    init(of processes: Processes) {
+    init(of processes: ClusterProcessManager) {
         self.processes = processes
         self.store = processes.cluster.store.makeServiceStore()
-        self.controls = RoutingControls(off: self.store.load(Self.file)?.texts("off") ?? [])
+        self.controls = RoutingControls(off: self.store.load(Self.file)?.stringArrayMember("off") ?? [])
     }
 
     /// The regions that have a routing control; empty without a global endpoint.
@@ -46,11 +46,11 @@ import Topology
         let isLastResort =
             self.eligibleRegions.count < self.regions.count && !self.eligibleRegions.contains(where: self.controls.isOn)
         let off = withheld + (isLastResort ? [] : self.controls.off)
-        return .init { ($0.off, $0.checks) = (off, self.checks) }
+        return .init { ($0.off, $0.checks) = (off, self.runsHealthChecks) }
     }
 
     /// Whether the gateway's routing controls may be out of date.
-    public var isBehind: Bool { self.checks && !self.regions.isEmpty && self.confirmedRouting != self.desiredRouting }
+    public var isBehind: Bool { self.runsHealthChecks && !self.regions.isEmpty && self.confirmedRouting != self.desiredRouting }
 
     /// The regions that are off regardless of their control, with reasons; empty if all would be.
     ///
@@ -77,24 +77,24 @@ import Topology
 
     /// Enables health checks, once the regions serve.
     public func enableHealthChecks() async {
-        self.checks = true
-        await self.syncIfBehind()
+        self.runsHealthChecks = true
+        await self.syncGatewayIfStale()
     }
 
     /// Sends the routing controls unless the gateway has confirmed them.
-    public func syncIfBehind() async {
-        if self.isBehind { _ = await self.sendToGateway() }
+    public func syncGatewayIfStale() async {
+        if self.isBehind { _ = await self.sendControlsToGateway() }
     }
 
     /// Sets the controls atomically, and returns the endpoint's new state.
-    public func set(_ states: [(region: String, isOn: Bool)], overridesRule: Bool)
-        async throws(Rejection) -> GatewayAPI.Routing
+    public func setControls(_ states: [(region: String, isOn: Bool)], overridesRule: Bool)
+        async throws(UpdateError) -> GatewayAPI.Routing
     {
         guard !self.regions.isEmpty else { throw .noEndpoint }
         let before = self.controls
         var controls = before
         do throws(RoutingControls.Rejection) {
-            try controls.set(states, among: self.regions, overridesRule: overridesRule)
+            try controls.setStates(states, among: self.regions, overridesRule: overridesRule)
         } catch {
             throw .control(error)
         }
@@ -109,30 +109,30 @@ import Topology
             )
         }
         _ = await self.processes.gateway.waitUntilServing(withinMilliseconds: 2_000)
-        guard let status = await self.sendToGateway() else { throw .gatewaySilent }
+        guard let status = await self.sendControlsToGateway() else { throw .gatewaySilent }
         return status
     }
 
     /// Returns the global endpoint's state; nil if there is none or the gateway does not respond.
-    public func routing(withinMilliseconds timeout: UInt64 = 2_000) async -> GatewayAPI.Routing? {
-        self.regions.isEmpty ? nil : await self.call(GatewayAPI.routing, NoParameters(), timeout)
+    public func fetchRouting(withinMilliseconds timeout: UInt64 = 2_000) async -> GatewayAPI.Routing? {
+        self.regions.isEmpty ? nil : await self.callGateway(GatewayAPI.routing, request: NoParameters(), timeout: timeout)
     }
 
-    private func sendToGateway() async -> GatewayAPI.Routing? {
+    private func sendControlsToGateway() async -> GatewayAPI.Routing? {
         await self.updateLock.lock()
         defer { self.updateLock.unlock() }
         let desired = self.desiredRouting
         self.confirmedRouting = nil
-        let status = await self.call(GatewayAPI.setRouting, desired, 2_000)
+        let status = await self.callGateway(GatewayAPI.setRouting, request: desired, timeout: 2_000)
         if status != nil { self.confirmedRouting = desired }
         return status
     }
 
     /// Calls the gateway, and adds to its response why regions are withheld.
-    private func call<Request>(
+    private func callGateway<Request>(
         _ route: Route<Request, GatewayAPI.Routing>,
-        _ request: Request,
-        _ timeout: UInt64
+        request: Request,
+        timeout: UInt64
     ) async -> GatewayAPI.Routing? {
         let (http, port) = (self.cluster.http, self.cluster.ports.gateway)
         guard
@@ -147,20 +147,20 @@ import Topology
 
     // MARK: The control API
 
-    public func report() async throws(APIError) -> GatewayAPI.Routing {
-        if let routing = await self.routing() { return routing }
+    public func routingStatus() async throws(APIError) -> GatewayAPI.Routing {
+        if let routing = await self.fetchRouting() { return routing }
         throw self.regions.isEmpty ? .noGlobalEndpoint : Self.gatewaySilent
     }
 
-    public func switchRegion(_ request: RouteSwitch) async throws(APIError) -> GatewayAPI.Routing {
-        do throws(Rejection) {
-            return try await self.set([(request.region, request.on)], overridesRule: request.force)
+    public func setRegionRouting(_ request: RouteSwitch) async throws(APIError) -> GatewayAPI.Routing {
+        do throws(UpdateError) {
+            return try await self.setControls([(request.region, request.on)], overridesRule: request.force)
         } catch {
             switch error {
             case .noEndpoint: throw .noGlobalEndpoint
             case .gatewaySilent: throw Self.gatewaySilent
             case .control(.unknownRegion(let name)):
-                try self.cluster.check(regions: [name])
+                try self.cluster.validateRegions([name])
                 throw APIError(400, "there is no region \(name)")
             case .control(.noneWouldBeOn):
                 throw APIError(

@@ -8,7 +8,7 @@ public import Primitives
 /// The connection to one node's agent, with the node's desired state and the last report.
 @MainLoop public final class AgentLink {
     /// The outcome of the last request.
-    public enum Contact: Equatable {
+    public enum Reachability: Equatable {
         case notContacted
         case reachable
         /// The connection was refused, so the node is dead too: it never outlives its agent.
@@ -33,12 +33,12 @@ public import Primitives
     public let host: String
     public let port: UInt16
     var desiredState = AgentOrder.Wish.running
-    public private(set) var contact = Contact.notContacted
+    public private(set) var contact = Reachability.notContacted
     public private(set) var lastResponseAt: UInt64?
     public private(set) var report: AgentReport?
     /// Offsets of the node's clock from the loop's, and of the host's wall clock from this one's.
     public private(set) var clock = ClockOffsetEstimator()
-    private(set) var wall = ClockOffsetEstimator()
+    private(set) var wallClock = ClockOffsetEstimator()
     /// The round trips of the latest responses.
     private var roundTrips: [Nanoseconds] = []
     private var sequence: UInt64 = 0
@@ -58,28 +58,28 @@ public import Primitives
     public var isRejecting: Bool { if case .rejecting = self.contact { true } else { false } }
 
     /// The other supervisor that the agent is attached to, if any.
-    var rival: String? {
+    var otherSupervisor: String? {
         guard case .rejecting(let reason) = self.contact else { return nil }
-        return Self.rival(in: reason)
+        return Self.parseOtherSupervisor(in: reason)
     }
 
     /// The supervisor named in an agent's rejection, whose prefix is part of the wire protocol.
-    private static func rival(in reason: String) -> String? {
+    private static func parseOtherSupervisor(in reason: String) -> String? {
         guard reason.hasPrefix(AgentReport.otherSupervisor) else { return nil }
         return String(reason.dropFirst(AgentReport.otherSupervisor.count))
     }
 
     /// Why the agent cannot be controlled, as a phrase to follow "its agent"; nil if it can.
-    public var contactError: String? { Self.contactError(of: self.contact) }
+    public var contactError: String? { Self.describeContactError(of: self.contact) }
 
-    private static func contactError(of contact: Contact) -> String? {
+    private static func describeContactError(of contact: Reachability) -> String? {
         switch contact {
         case .reachable: nil
         case .notContacted: "has not responded yet"
         case .gone: "is not running"
         case .silent(let reason): reason
         case .rejecting(let reason):
-            Self.rival(in: reason).map { "is attached to another supervisor: \($0)" } ?? reason
+            Self.parseOtherSupervisor(in: reason).map { "is attached to another supervisor: \($0)" } ?? reason
         }
     }
 
@@ -91,14 +91,14 @@ public import Primitives
         self.sequence += 1
         var command = AgentOrder {
             ($0.supervisor, $0.shape, $0.sequence) = (
-                self.controller.name, self.controller.shape, self.sequence
+                self.controller.name, self.controller.topologyDigest, self.sequence
             )
             ($0.wish, $0.deed) = (self.desiredState, action)
         }
         if self.report?.keysAtNs ?? .max < self.controller.keys.savedAt { command.keys = self.controller.keys }
         let isSlow = action == .erase || action == .forget
         let timeout = self.roundTrip == nil ? Self.firstTimeoutMilliseconds : Self.timeoutMilliseconds
-        var request = AgentAPI.order.request(
+        var request = AgentAPI.order.makeRequest(
             command,
             port: self.port,
             timeoutMilliseconds: isSlow ? Self.actionTimeoutMilliseconds : timeout
@@ -112,14 +112,14 @@ public import Primitives
         let response = try? result.get()
         let json = response?.json
         let (report, error) = (AgentReport(response: json), json?["error"]?.string)
-        let contact = report == nil ? Self.contact(by: result, error) : .reachable
+        let contact = report == nil ? Self.classifyFailure(result, error: error) : .reachable
         // Ignore a response that a later one has overtaken.
-        if command.sequence > self.completedSequence { self.recordResult(contact, response: response, report: report, of: command.sequence) }
-        return contact == .reachable ? error : Self.contactError(of: contact)
+        if command.sequence > self.completedSequence { self.recordCommandResult(contact, response: response, report: report, of: command.sequence) }
+        return contact == .reachable ? error : Self.describeContactError(of: contact)
     }
 
     /// Classifies a request that returned no report.
-    private static func contact(by result: HTTPResult, _ error: String?) -> Contact {
+    private static func classifyFailure(_ result: HTTPResult, error: String?) -> Reachability {
         switch result {
         case .success: .rejecting(error ?? "returned no status report")
         case .failure(.refused): .gone
@@ -129,8 +129,8 @@ public import Primitives
         }
     }
 
-    private func recordResult(
-        _ contact: Contact,
+    private func recordCommandResult(
+        _ contact: Reachability,
         response: HTTPClientResponse?,
         report: AgentReport?,
         of sequence: UInt64
@@ -145,16 +145,16 @@ public import Primitives
             (self.report, self.lastResponseAt) = (report, now)
             let (arrivedAt, trip) = (response.arrivedAt, response.roundTrip)
             // An upper bound on the local wall clock when the response arrived, and its error.
-            let wall = TimeText.now - (now - arrivedAt)
+            let wall = LocalTimeFormat.now - (now - arrivedAt)
             let uncertainty = self.controller.loop.now - now
             self.clock.addReading(report.clockNs, own: arrivedAt, roundTrip: trip, now: now)
-            self.wall.addReading(report.wallNs, own: wall, roundTrip: trip + uncertainty, now: now)
+            self.wallClock.addReading(report.wallNs, own: wall, roundTrip: trip + uncertainty, now: now)
             self.roundTrips = self.roundTrips.suffix(Self.roundTripsKept - 1) + [trip]
         }
         // The node may have missed or lost the current fault settings.
         let isBehind =
             former != .reachable || self.report?.nodeProcess != before?.nodeProcess
             || self.report?.healings != before?.healings
-        self.controller.applyReport(of: self, formerly: former, isBehind: isBehind)
+        self.controller.applyAgentReport(of: self, formerly: former, isBehind: isBehind)
     }
 }

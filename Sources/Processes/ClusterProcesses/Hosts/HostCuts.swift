@@ -7,7 +7,7 @@ extension RemoteHostController {
     private static let diallingMilliseconds: UInt64 = 5_000
 
     /// Returns one entry for each disconnected pair of hosts; the statuses are indexed by node.
-    public func networkPartitions(among nodes: [NodeProcess], statuses responses: [NodeAPI.Status?]) -> [ClusterStatus
+    public func findNetworkPartitions(among nodes: [NodeProcess], statuses responses: [NodeAPI.Status?]) -> [ClusterStatus
         .Cut]
     {
         // A node whose disk rejects writes disconnects from its peers deliberately.

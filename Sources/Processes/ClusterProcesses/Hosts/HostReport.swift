@@ -5,7 +5,7 @@ import EventLoop
 /// Reports the state of the hosts and their clocks.
 extension RemoteHostController {
     /// Returns one entry per host, in topology order.
-    public func status(_ nodes: [NodeProcess]) -> [HostStatus] {
+    public func hostStatuses(of nodes: [NodeProcess]) -> [HostStatus] {
         let now = self.loop.now
         return self.hosts.map { host in
             let (links, clock) = (self.links.filter { $0.host == host }, self.wallClockOffset(on: host))
@@ -25,19 +25,19 @@ extension RemoteHostController {
     }
 
     /// How far the destination's clock is ahead of the source's, which inflates a measured lag.
-    public func clockOffset(from source: String, to destination: String, _ nodes: [NodeProcess])
+    public func clockOffset(from source: String, to destination: String, nodes: [NodeProcess])
         -> ClockOffset?
     {
-        guard let source = self.clock(of: source, nodes) else { return nil }
-        return self.clock(of: destination, nodes).map { $0 - source }
+        guard let source = self.clockOffset(ofRegion: source, nodes: nodes) else { return nil }
+        return self.clockOffset(ofRegion: destination, nodes: nodes).map { $0 - source }
     }
 
     /// Returns the clock offsets of regions and hosts for one timeline sample.
-    public func clocks(of timeline: ClusterTimeline, _ nodes: [NodeProcess]) -> TimelineSample.Clocks {
-        let clocks = timeline.regions.map { self.clock(of: $0.name, nodes) }
+    public func sampleClockOffsets(for timeline: ClusterTimeline, nodes: [NodeProcess]) -> TimelineSample.ClockOffsets {
+        let clocks = timeline.regions.map { self.clockOffset(ofRegion: $0.name, nodes: nodes) }
         // The loop's clock can be years from theirs, and only their differences matter.
         let origin = ClockOffset(clocks.compactMap { $0 }.first?.nanoseconds ?? 0, error: 0)
-        return TimelineSample.Clocks(
+        return TimelineSample.ClockOffsets(
             regions: clocks.map { $0.map { ($0 - origin).timelineOffset } },
             hosts: self.hosts.map { self.wallClockOffset(on: $0)?.timelineOffset }
         )
@@ -45,12 +45,12 @@ extension RemoteHostController {
 
     /// Returns a host's wall-clock offset, from the most precise reading among its agents.
     private func wallClockOffset(on host: String) -> ClockOffset? {
-        self.links.filter { $0.host == host }.compactMap { $0.wall.offset(now: self.loop.now) }
+        self.links.filter { $0.host == host }.compactMap { $0.wallClock.offset(now: self.loop.now) }
             .min { $0.error < $1.error }
     }
 
     /// Returns the offset interval that contains the clocks of all nodes in a region.
-    private func clock(of region: String, _ nodes: [NodeProcess]) -> ClockOffset? {
+    private func clockOffset(ofRegion region: String, nodes: [NodeProcess]) -> ClockOffset? {
         let own = self.links.filter { nodes[$0.node].region == region }
         return ClockOffset(spanning: own.compactMap { $0.clock.offset(now: self.loop.now) })
     }
@@ -58,7 +58,7 @@ extension RemoteHostController {
 
 extension ClockOffset {
     /// The offset in microseconds, with the rounding loss added to the error.
-    fileprivate var timelineOffset: TimelineSample.Clocks.Offset {
+    fileprivate var timelineOffset: TimelineSample.ClockOffsets.Offset {
         .init(ahead: Int(self.nanoseconds / 1_000), error: Int(self.error / 1_000) + 2)
     }
 

@@ -9,7 +9,7 @@ import Topology
 ///
 /// It does not require all nodes, because it is needed most when some are down.
 @MainLoop public struct RemoteClusterAttacher {
-    public let processes: Processes
+    public let processes: ClusterProcessManager
     private var cluster: ClusterContext { self.processes.cluster }
     public let hosts: RemoteHostController
 
@@ -23,8 +23,8 @@ import Topology
     /// Contacts the agents; call it before deleting local files, because `--fresh` may fail.
     public func contactAgents() async throws(ClusterError) {
         do throws(TLSError) {
-            let hosts = self.cluster.topology.hosts(portOffset: self.cluster.options.portOffset)
-            self.cluster.loop.hostDirectory = try HostsKey.hostDirectory(of: hosts)
+            let hosts = self.cluster.topology.hostsByPort(portOffset: self.cluster.options.portOffset)
+            self.cluster.loop.hostDirectory = try HostsPreSharedKey.makeHostDirectory(of: hosts)
         } catch {
             throw ClusterError(error.message, hint: "")
         }
@@ -42,14 +42,14 @@ import Topology
         }
         await self.hosts.fetchNewerKeys()
         let warning = self.cluster.style.yellow("warning: ")
-        for line in self.missing { self.cluster.logLine(warning + line) }
+        for line in self.notServingReasons { self.cluster.logLine(warning + line) }
         let file = TopologyFiles.digest(self.cluster.membership.fileText)
         let others = self.processes.nodes.filter {
             $0.agent?.report.map { $0.file != file } ?? false
         }
         guard !others.isEmpty else { return }
         self.cluster.logLine(
-            warning + "the topology file of \(NameList.text(others.map(\.name), max: 4)) differs "
+            warning + "the topology file of \(NameList.format(others.map(\.name), max: 4)) differs "
                 + "from this one; nodes use their own file, except for link and clock settings"
         )
     }
@@ -65,12 +65,12 @@ import Topology
         }
         guard errors.isEmpty else {
             throw ClusterError(
-                "some data was not deleted: " + NameList.text(errors, max: 3),
-                hint: "When all agents respond, run again: \(self.cluster.options.start.line())"
+                "some data was not deleted: " + NameList.format(errors, max: 3),
+                hint: "When all agents respond, run again: \(self.cluster.options.start.commandLine())"
             )
         }
         // An agent that misses this request starts its node on the next one.
-        try? await self.hosts.start(all)
+        try? await self.hosts.startNodes(all)
     }
 
     private func wait(until isDone: (_ waited: Nanoseconds) -> Bool) async throws(ClusterError) {
@@ -85,7 +85,7 @@ import Topology
             if !rejecting.isEmpty, waited > Self.absentTimeout {
                 let reasons = rejecting.map { self.hosts.failureMessage(node: $0.node, reason: $0.contactError ?? "") }
                 throw ClusterError(
-                    Self.lines(reasons),
+                    Self.joinTruncatedLines(reasons),
                     hint: "All hosts must use the same key and topology, and only one \"atoll up "
                         + "--attach\" can run."
                 )
@@ -93,20 +93,20 @@ import Topology
             guard waited < .milliseconds(self.cluster.options.readyMilliseconds) else {
                 throw ClusterError(
                     "could not attach within \(DisplayFormat.seconds(waited)):\n  "
-                        + Self.lines(self.missing),
+                        + Self.joinTruncatedLines(self.notServingReasons),
                     hint: "Each node needs an agent on its host: atoll agent --help"
                 )
             }
-            if !hasLogged, waited > .seconds(3), !self.missing.isEmpty {
+            if !hasLogged, waited > .seconds(3), !self.notServingReasons.isEmpty {
                 hasLogged = true
-                self.cluster.logLine("  waiting: " + Self.lines(self.missing, max: 1))
+                self.cluster.logLine("  waiting: " + Self.joinTruncatedLines(self.notServingReasons, max: 1))
             }
             await loop.sleep(milliseconds: 50)
         }
     }
 
     /// The reason for each node that is not serving.
-    private var missing: [String] {
+    private var notServingReasons: [String] {
         let unreachable = self.hosts.links.compactMap { link in
             link.contactError.map { self.hosts.failureMessage(node: link.node, reason: $0) }
         }
@@ -121,13 +121,13 @@ import Topology
             }
     }
 
-    private static func lines(_ lines: [String], max: Int = 6) -> String {
+    private static func joinTruncatedLines(_ lines: [String], max: Int = 6) -> String {
         let more = lines.count > max ? " (and \(lines.count - max) more)" : ""
         return lines.prefix(max).joined(separator: "\n  ") + more
     }
 }
 
-extension Processes {
+extension ClusterProcessManager {
     /// Nil unless the nodes run on other hosts.
-    public var attachment: RemoteClusterAttacher? { self.hosts.map { RemoteClusterAttacher(processes: self, hosts: $0) } }
+    public var attacher: RemoteClusterAttacher? { self.hosts.map { RemoteClusterAttacher(processes: self, hosts: $0) } }
 }

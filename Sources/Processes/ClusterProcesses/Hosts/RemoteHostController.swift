@@ -16,11 +16,11 @@ import Topology
     private static let pollMilliseconds: UInt64 = 250
     private static let startTimeout: Nanoseconds = .seconds(8)
 
-    private unowned let processes: Processes
+    private unowned let processes: ClusterProcessManager
     private var cluster: ClusterContext { self.processes.cluster }
     /// This supervisor's name, which agents report when they reject another.
     public let name: String
-    public let shape: String
+    public let topologyDigest: String
     public let hosts: [String]
     /// The connections to the agents, by node index.
     public private(set) var links: [AgentLink] = []
@@ -35,15 +35,15 @@ import Topology
     public var loop: EventLoop { self.cluster.loop }
     public var http: HTTPClient { self.cluster.http }
 
-    init(of processes: Processes) {
+    init(of processes: ClusterProcessManager) {
         self.processes = processes
         var host = [UInt8](repeating: 0, count: 256)
         gethostname(&host, host.count - 1)
         self.name =
             "process \(getpid()) on \(String(decoding: host.prefix { $0 != 0 }, as: UTF8.self)), "
-            + "since \(TimeText.localTime(TimeText.now))"
-        self.shape = AgentReport.topologyDigest(of: processes.cluster.file)
-        self.hosts = processes.cluster.file.hostNames
+            + "since \(LocalTimeFormat.localTime(LocalTimeFormat.now))"
+        self.topologyDigest = AgentReport.topologyDigest(of: processes.cluster.declaredTopology)
+        self.hosts = processes.cluster.declaredTopology.hostNames
         for node in self.processes.nodes {
             let port = UInt16(clamping: Int(node.node.agentPort) + self.cluster.options.portOffset)
             let link = AgentLink(self, node: node.index, host: node.node.host ?? "", port: port)
@@ -61,7 +61,7 @@ import Topology
     }
 
     private func runPeriodically(_ body: @escaping @MainLoop () async -> Void) {
-        MainLoop.start {
+        MainLoop.startTask {
             while !self.isDetached {
                 await body()
                 // All loops wake together, on a multiple of the interval.
@@ -72,22 +72,22 @@ import Topology
     }
 
     /// Updates a node's state from its agent's latest report, and logs the changes.
-    public func applyReport(of link: AgentLink, formerly former: AgentLink.Contact, isBehind: Bool) {
+    public func applyAgentReport(of link: AgentLink, formerly former: AgentLink.Reachability, isBehind: Bool) {
         guard !self.isDetached else { return }
         let node = self.processes.nodes[link.node]
-        let (before, wasAwaited) = (node.remoteProcess?.id, node.isAwaited)
+        let (before, wasAwaited) = (node.remoteProcess?.id, node.isStartPending)
         switch link.contact {
         case .reachable:
-            node.applyReport(link.report, at: self.loop.now)
+            node.applyAgentReport(link.report, at: self.loop.now)
             for port in [node.port, link.port] { self.http.remoteRoundTrips[port] = link.roundTrip }
             if isBehind { self.staleNodes.insert(link.node) }
-        case .gone: node.applyReport(nil, at: self.loop.now)
+        case .gone: node.applyAgentReport(nil, at: self.loop.now)
         case .notContacted, .silent, .rejecting: break
         }
         guard self.cluster.phase == .ready else { return }
-        if let problem = link.contactError, let rival = link.rival, self.isOutnumbered(by: rival) {
+        if let problem = link.contactError, let rival = link.otherSupervisor, self.shouldYield(toSupervisor: rival) {
             // Its faults are undone, and it can no longer track the cluster behind its gateway.
-            return self.cluster.run.fail(
+            return self.cluster.runState.stopWithError(
                 ClusterError(self.failureMessage(node: link.node, reason: problem), hint: "This supervisor is exiting.")
             )
         }
@@ -110,9 +110,9 @@ import Topology
     }
 
     /// Whether this supervisor must yield to a rival that has more agents; names break ties.
-    private func isOutnumbered(by rival: String) -> Bool {
+    private func shouldYield(toSupervisor rival: String) -> Bool {
         let own = self.links.count { $0.contact == .reachable }
-        return (own, self.name) < (self.links.count { $0.rival != nil }, rival)
+        return (own, self.name) < (self.links.count { $0.otherSupervisor != nil }, rival)
     }
 
     private func syncKeysAndSettings() async {
@@ -123,7 +123,7 @@ import Topology
         let due = self.staleNodes.filter { self.processes.nodes[$0].shouldRespond }
         guard !self.isDetached else { return }
         self.staleNodes.subtract(due)
-        if await self.processes.desiredState?.resendSettings(toNodes: due) == false {
+        if await self.processes.faultProvider?.resendSettings(toNodes: due) == false {
             self.staleNodes.formUnion(due)
         }
     }
@@ -136,7 +136,7 @@ import Topology
     @discardableResult
     public func sendCommand(to nodes: [Int], action: AgentOrder.Deed? = nil) async -> [String] {
         guard !nodes.isEmpty, !self.isDetached || action == .detach else { return [] }
-        let errors = await MainLoop.map(nodes) { node -> [String] in
+        let errors = await MainLoop.concurrentMap(nodes) { node -> [String] in
             await self.links[node].sendCommand(action).map { [self.failureMessage(node: node, reason: $0)] } ?? []
         }
         return errors.flatMap { $0 ?? [] }
@@ -148,19 +148,19 @@ import Topology
     }
 
     /// Rejects a process fault that an unreachable agent could neither apply nor heal.
-    public func checkAgents(of nodes: [Int]) throws(FaultError) {
-        try Self.throwIfAny(
+    public func requireReachableAgents(of nodes: [Int]) throws(FaultError) {
+        try Self.throwIfAnyErrors(
             nodes.compactMap { node in self.links[node].contactError.map { self.failureMessage(node: node, reason: $0) } }
         )
     }
 
     /// Makes agents start their nodes; an unreachable agent does so when it responds again.
-    public func start(_ nodes: [Int]) async throws(FaultError) {
+    public func startNodes(_ nodes: [Int]) async throws(FaultError) {
         for node in nodes {
             self.links[node].desiredState = .running
-            self.processes.nodes[node].isAwaited = true
+            self.processes.nodes[node].isStartPending = true
         }
-        try Self.throwIfAny(await self.sendCommand(to: nodes, action: .start))
+        try Self.throwIfAnyErrors(await self.sendCommand(to: nodes, action: .start))
         // A newly started agent first queries the other agents.
         let deadline = self.loop.now + Self.startTimeout
         while self.loop.now < deadline, !self.cluster.isStopping,
@@ -173,25 +173,25 @@ import Topology
     }
 
     /// Makes agents delete the data of stopped nodes.
-    public func erase(_ nodes: [Int]) async throws(FaultError) {
+    public func eraseNodeData(_ nodes: [Int]) async throws(FaultError) {
         var errors: [String] = []
         for node in nodes {
             let problem = await self.sendCommand(to: [node], action: .erase)
-            if problem.isEmpty { self.processes.nodes[node].markErased() }
+            if problem.isEmpty { self.processes.nodes[node].markDiskErased() }
             errors += problem.map { $0 + "; its data may or may not have been deleted" }
         }
-        try Self.throwIfAny(errors)
+        try Self.throwIfAnyErrors(errors)
     }
 
-    private static func throwIfAny(_ errors: [String]) throws(FaultError) {
+    private static func throwIfAnyErrors(_ errors: [String]) throws(FaultError) {
         guard !errors.isEmpty else { return }
-        throw FaultError(NameList.text(errors, max: 3), hint: "\"atoll status\" shows the hosts.")
+        throw FaultError(NameList.format(errors, max: 3), hint: "\"atoll status\" shows the hosts.")
     }
 
     /// Leaves the nodes running, without faults.
     ///
     /// - Returns: the failures; those agents heal their nodes after a timeout.
-    func detach() async -> [String] {
+    func detachFromAgents() async -> [String] {
         self.isDetached = true
         let known = self.links.filter { $0.lastResponseAt != nil && $0.contact != .gone && !$0.isRejecting }
         return await self.sendCommand(to: known.map(\.node), action: .detach)

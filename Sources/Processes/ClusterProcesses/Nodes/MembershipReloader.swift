@@ -7,7 +7,7 @@ import HTTPClient
 ///
 /// A starting process reads them anyway. A frozen or busy process is retried later.
 @MainLoop public final class MembershipReloader {
-    private unowned let processes: Processes
+    private unowned let processes: ClusterProcessManager
     private var cluster: ClusterContext { self.processes.cluster }
     /// The membership revision that the gateway has loaded.
     var gatewayRevision = 0
@@ -15,7 +15,7 @@ import HTTPClient
     public var portsFreedAt = 0
     private var isCatchingUp = false
 
-    init(of processes: Processes) { self.processes = processes }
+    init(of processes: ClusterProcessManager) { self.processes = processes }
 
     /// The running nodes whose membership is out of date.
     public var staleNodes: [NodeProcess] {
@@ -41,7 +41,7 @@ import HTTPClient
     public func reloadGateway() async {
         let revision = self.cluster.revision
         // Send the routing controls first: a new region gets traffic unless they turn it off.
-        await self.processes.routes.syncIfBehind()
+        await self.processes.routes.syncGatewayIfStale()
         guard !self.processes.routes.isBehind, self.gatewayRevision < revision,
             await self.sendReload(GatewayAPI.reload, to: [self.cluster.ports.gateway]) == [true]
         else { return }
@@ -49,15 +49,15 @@ import HTTPClient
     }
 
     /// Retries failed reloads in the background.
-    public func retryPending() {
+    public func retryFailedReloads() {
         guard !self.isCatchingUp, self.isGatewayBehind || self.staleNodes.contains(where: \.shouldRespond)
         else { return }
         self.isCatchingUp = true
-        MainLoop.start {
+        MainLoop.startTask {
             await self.cluster.changeLock.lock()
             await self.reloadGateway()
             let behind = Set(self.staleNodes.map(\.index))
-            _ = await self.processes.desiredState?.resendSettings(toNodes: behind)
+            _ = await self.processes.faultProvider?.resendSettings(toNodes: behind)
             self.cluster.changeLock.unlock()
             self.isCatchingUp = false
         }
@@ -66,10 +66,10 @@ import HTTPClient
     private func sendReload<Response>(_ reload: Route<NoParameters, Response>, to ports: [UInt16]) async
         -> [Bool]
     {
-        guard !ports.isEmpty, (try? self.cluster.store.prepareFiles()) != nil else {
+        guard !ports.isEmpty, (try? self.cluster.store.restoreConfigFiles()) != nil else {
             return ports.map { _ in false }
         }
-        let requests = ports.map { reload.request(port: $0) }
+        let requests = ports.map { reload.makeRequest(port: $0) }
         return await self.cluster.http.sendAll(requests).map { $0.okJSON != nil }
     }
 }

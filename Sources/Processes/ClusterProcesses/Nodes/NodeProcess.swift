@@ -10,7 +10,7 @@ public import Topology
 
 /// One node's process: a child of the supervisor, or a remote process that an agent reports.
 @MainLoop public final class NodeProcess {
-    public enum Condition: String {
+    public enum LifecycleState: String {
         case starting, ready, stopping, dead
     }
 
@@ -18,11 +18,11 @@ public import Topology
     public var node: Topology.Node
     public let region: String
     public let port: UInt16
-    public var condition = Condition.dead
+    public var condition = LifecycleState.dead
     /// Whether the process is frozen with SIGSTOP.
-    public private(set) var isStopped = false
+    public private(set) var isFrozen = false
     /// Whether the disk was erased and the node has not rejoined, so it counts for no majority.
-    public var isEmpty = false
+    public var hasEmptyDisk = false
     /// Whether the disk was erased and no process has run on it since.
     public private(set) var isErased = false
     /// Whether the disk was erased and the node has not yet been seen to be fully rebuilt.
@@ -51,7 +51,7 @@ public import Topology
     /// The remote process, as its agent last reported it.
     private(set) var remoteProcess: AgentReport.Process?
     /// Whether the agent has been sent a start and has not reported a process since.
-    var isAwaited = false
+    var isStartPending = false
     /// A heal has released the node, and will start it when its old process has exited.
     public var isDueToStart = false
     /// A fault is about to erase the node's disk, so no process may start on it.
@@ -79,7 +79,7 @@ public import Topology
     /// The ID of a local process; nil for a remote one, whose ID is not valid on this machine.
     public var localPid: Int32? { self.child?.pid }
     /// Whether the process is running, not frozen and reachable, and should therefore respond.
-    public var shouldRespond: Bool { self.pid != nil && !self.isStopped && self.agent?.contactError == nil }
+    public var shouldRespond: Bool { self.pid != nil && !self.isFrozen && self.agent?.contactError == nil }
     /// Whether the process runs and is not being stopped.
     public var acceptsRequests: Bool { self.shouldRespond && self.condition != .stopping && !self.isDown }
     /// Whether the process has also opened its port.
@@ -107,7 +107,7 @@ public import Topology
             if let pid = self.pid { _ = Glibc.kill(-pid, SIGKILL) }
             self.child = nil
             self.endedAt = loop.now
-            self.isStopped = false
+            self.isFrozen = false
             self.hasCorruptData = signal == 0 && status == Int64(ExitCode.corruptData)
             let end = ChildProcess.exitDescription(status: status, signal: signal)
             self.lastExit = self.hasCorruptData ? "its data is corrupt" : end
@@ -134,7 +134,7 @@ public import Topology
     }
 
     /// Updates the state from the agent's report, which is nil if the agent is not running.
-    public func applyReport(_ report: AgentReport?, at now: UInt64) {
+    public func applyAgentReport(_ report: AgentReport?, at now: UInt64) {
         let process = report?.nodeProcess
         if process?.id != self.remoteProcess?.id {
             if self.remoteProcess != nil {
@@ -147,17 +147,17 @@ public import Topology
             if process != nil { self.resetForStart(at: now) }
         }
         self.remoteProcess = process
-        self.isStopped = process?.isFrozen ?? false
-        guard process == nil else { return self.isAwaited = false }
+        self.isFrozen = process?.isFrozen ?? false
+        guard process == nil else { return self.isStartPending = false }
         self.hasCorruptData = report?.isDamaged ?? false
         self.lastExit = report == nil ? "its agent is not running" : report?.absence
     }
 
     /// The state to report; a node whose agent is unreachable counts as running and silent.
-    public func state(report: NodeAPI.Status?) -> NodeState {
+    public func makeNodeState(report: NodeAPI.Status?) -> NodeState {
         var state = NodeState(phase: self.condition.rawValue, report: report)
         state.isRunning = self.pid != nil || self.isOutOfReach
-        state.isFrozen = self.isStopped && !self.isOutOfReach
+        state.isFrozen = self.isFrozen && !self.isOutOfReach
         state.isRebuilt = !self.needsRebuild
         state.rebuildProgress = self.rebuildProgress
         return state
@@ -173,15 +173,15 @@ public import Topology
     }
 
     /// Records that the node's disk was erased.
-    public func markErased() {
+    public func markDiskErased() {
         self.isErased = true
-        self.isEmpty = true
+        self.hasEmptyDisk = true
         self.needsRebuild = true
     }
 
     /// Sends a signal; false when there is no process.
     @discardableResult
-    public func signal(_ number: Int32) -> Bool {
+    public func sendSignal(_ number: Int32) -> Bool {
         guard let child = self.child else { return false }
         return (try? child.kill(number)) != nil
     }
@@ -209,16 +209,16 @@ public import Topology
         self.agent?.desiredState = .dead
         guard self.child != nil else { return }
         self.condition = .stopping
-        self.signal(SIGKILL)
+        self.sendSignal(SIGKILL)
     }
 
     /// Freezes or resumes the process; an agent applies this with its next request.
-    public func setStopped(_ isStopped: Bool) {
+    public func setFrozen(_ isFrozen: Bool) {
         if let agent = self.agent {
-            if agent.desiredState != .dead { agent.desiredState = isStopped ? .frozen : .running }
+            if agent.desiredState != .dead { agent.desiredState = isFrozen ? .frozen : .running }
             return
         }
-        guard self.isStopped != isStopped else { return }
-        self.isStopped = self.signal(isStopped ? SIGSTOP : SIGCONT) && isStopped
+        guard self.isFrozen != isFrozen else { return }
+        self.isFrozen = self.sendSignal(isFrozen ? SIGSTOP : SIGCONT) && isFrozen
     }
 }

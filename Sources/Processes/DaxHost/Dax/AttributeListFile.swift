@@ -8,19 +8,19 @@ import Glibc
 /// writes only lists that it holds and has not read there. Without the file a node still serves,
 /// but a later node may not know an ID.
 final class AttributeListFile {
-    let lists = AttributeLists()
+    let lists = AttributeListRegistry()
     private let file: AppendFile?
     /// The end of the last complete line that was read.
     private var offset = 0
 
     init(path: String) {
         self.file = try? AppendFile(path, emptied: false)
-        if self.file == nil { Self.warn("cannot open \(path)") }
-        self.file?.onFailure = { Self.warn($0.description) }
+        if self.file == nil { Self.logWarning("cannot open \(path)") }
+        self.file?.onFailure = { Self.logWarning($0.description) }
         self.loadNewLists()
     }
 
-    private static func warn(_ problem: String) {
+    private static func logWarning(_ problem: String) {
         let line = "\(problem): new attribute lists will be lost when this node stops\n"
         _ = write(STDERR_FILENO, line, line.utf8.count)
     }
@@ -28,16 +28,16 @@ final class AttributeListFile {
     /// Reads the lists that other nodes have appended.
     func loadNewLists() {
         guard let file = self.file else { return }
-        let end = min(file.size, self.offset + 4 * AttributeLists.bytesMax)
+        let end = min(file.size, self.offset + 4 * AttributeListRegistry.bytesMax)
         guard end > self.offset, let bytes = try? file.read(self.offset..<end),
             let last = bytes.lastIndex(of: UInt8(ascii: "\n"))
         else { return }
-        self.lists.load(bytes[...last])
+        self.lists.loadSavedLists(bytes[...last])
         self.offset += last + 1
     }
 
     /// Saves new lists, which must happen before a client receives their IDs.
-    func save() {
+    func saveNewLists() {
         guard self.lists.hasUnsaved else { return }
         self.loadNewLists()
         let lines = self.lists.drainUnsaved()

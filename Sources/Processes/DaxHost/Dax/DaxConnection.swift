@@ -24,11 +24,11 @@ final class DaxConnection: CacheProtocolHandler {
         self.tcp = tcp
     }
 
-    var heldBytes: Int { self.input.count }
+    var bufferedBytes: Int { self.input.count }
 
     func handleRead(_ bytes: UnsafeRawBufferPointer) {
         if self.input.isEmpty {
-            let taken = self.serve(bytes)
+            let taken = self.serveMessages(in: bytes)
             if taken == bytes.count { return }
             self.input.append(contentsOf: bytes[taken...])
             if self.isBlocked { self.tcp.pauseReading() }
@@ -50,7 +50,7 @@ final class DaxConnection: CacheProtocolHandler {
         guard !self.isServing else { return }
         defer { if self.tcp.hasInputEnded, !self.isBlocked { self.tcp.close() } }
         guard !self.input.isEmpty else { return }
-        let taken = self.input.withUnsafeBytes { self.serve($0) }
+        let taken = self.input.withUnsafeBytes { self.serveMessages(in: $0) }
         if taken == self.input.count { self.input = [] } else { self.input.removeFirst(taken) }
         if self.isBlocked, !self.input.isEmpty {
             self.tcp.pauseReading()
@@ -60,7 +60,7 @@ final class DaxConnection: CacheProtocolHandler {
     }
 
     /// Serves complete messages until it is blocked, and returns the bytes consumed.
-    private func serve(_ bytes: UnsafeRawBufferPointer) -> Int {
+    private func serveMessages(in bytes: UnsafeRawBufferPointer) -> Int {
         self.isServing = true
         defer { self.isServing = false }
         var taken = 0
@@ -70,7 +70,7 @@ final class DaxConnection: CacheProtocolHandler {
             guard !self.isBlocked else { break }
             let rest = UnsafeRawBufferPointer(rebasing: bytes[taken...])
             do {
-                switch try self.framer.next(in: rest) {
+                switch try self.framer.nextMessage(in: rest) {
                 case nil: return taken
                 case .oneWay(let length): taken += length
                 case .request(let length):
@@ -79,7 +79,7 @@ final class DaxConnection: CacheProtocolHandler {
                     self.decodeAndExecute(UnsafeRawBufferPointer(rebasing: rest[..<length]))
                 }
             } catch {
-                self.tcp.write(DaxResponse.failure(error))
+                self.tcp.write(DaxResponse.encodeError(error))
                 self.tcp.closeGracefully()
                 return bytes.count
             }
@@ -95,30 +95,30 @@ final class DaxConnection: CacheProtocolHandler {
         knowsAllLists: Bool = false
     ) {
         do throws(ServiceError) {
-            let request = try DaxRequest.read(message, self.server.lists.lists) { table in
+            let request = try DaxRequest.decode(message, lists: self.server.attributeListFile.lists) { table in
                 found.map { $0[table] } ?? self.server.schemas.cachedSchema(of: table)
             }
-            self.execute(request)
+            self.executeRequest(request)
         } catch {
             if error == .unknownList, !knowsAllLists {
-                self.server.lists.loadNewLists()
+                self.server.attributeListFile.loadNewLists()
                 self.decodeAndExecute(message, found: found, knowsAllLists: true)
             } else if error == .requestedResourceNotFound, found == nil {
                 self.fetchSchemasAndRetry(message)
             } else {
-                self.respond(with: DaxResponse.failure(error))
+                self.respond(with: DaxResponse.encodeError(error))
             }
         }
     }
 
     private func fetchSchemasAndRetry(_ message: UnsafeRawBufferPointer) {
         do {
-            let (tables, kept) = (try DaxRequest.tables(in: message), Array(message))
+            let (tables, kept) = (try DaxRequest.tableNames(in: message), Array(message))
             self.fetchSchemas(tables, isFresh: false) { found in
                 kept.withUnsafeBytes { self.decodeAndExecute($0, found: found) }
             }
         } catch {
-            self.respond(with: DaxResponse.failure(error))
+            self.respond(with: DaxResponse.encodeError(error))
         }
     }
 
@@ -127,19 +127,19 @@ final class DaxConnection: CacheProtocolHandler {
         isFresh: Bool,
         then: @escaping ([String: KeySchema]) -> Void
     ) {
-        self.server.schemas.fetch(tables, isFresh: isFresh) { result in
+        self.server.schemas.fetchSchemas(tables, isFresh: isFresh) { result in
             switch result {
             case .success(let found): then(found)
-            case .failure(let error): self.respond(with: DaxResponse.failure(error))
+            case .failure(let error): self.respond(with: DaxResponse.encodeError(error))
             }
         }
     }
 
-    private func execute(_ request: DaxRequest) {
+    private func executeRequest(_ request: DaxRequest) {
         switch request {
         case .call(let call):
-            self.server.serve(call.operation, call.schemas) { reply in
-                self.tcp.append { call.appendResponse(reply.outcome, self.server.lists.lists, to: &$0) }
+            self.server.serveOperation(call.operation, schemas: call.schemas) { reply in
+                self.tcp.appendOutput { call.appendResponse(reply.outcome, self.server.attributeListFile.lists, to: &$0) }
                 self.finishRequest()
             }
         case .immediateResponse(let bytes): self.respond(with: bytes)
@@ -147,7 +147,7 @@ final class DaxConnection: CacheProtocolHandler {
             // Clients request the schema once a minute, which is how they notice a recreated table.
             self.fetchSchemas([table], isFresh: true) { found in
                 self.respond(
-                    with: found[table].map(DaxResponse.keySchema) ?? DaxResponse.failure(.internalServer)
+                    with: found[table].map(DaxResponse.encodeKeySchema) ?? DaxResponse.encodeError(.internalServer)
                 )
             }
         case .endpoints:
@@ -159,7 +159,7 @@ final class DaxConnection: CacheProtocolHandler {
                     isPrimary: isPrimary
                 )
             }
-            self.respond(with: DaxResponse.endpoints(nodes, term: Int(clamping: self.server.node.term)))
+            self.respond(with: DaxResponse.encodeEndpoints(nodes, term: Int(clamping: self.server.node.term)))
         }
     }
 
@@ -173,7 +173,7 @@ final class DaxConnection: CacheProtocolHandler {
     /// The response is sent at the end of the turn, and therefore after the lists that it names are
     /// saved.
     private func finishRequest() {
-        self.server.lists.save()
+        self.server.attributeListFile.saveNewLists()
         self.isWaiting = false
         self.processBufferedInput()
     }

@@ -60,19 +60,19 @@ public struct ClockReading: Equatable, Sendable {
 
 /// Compares each node's wall clock with the machine's, twice, to measure its offset and drift.
 extension ClusterProbes {
-    func clockProbe(_ nodes: [Int], _ change: PlanChange) -> Probe {
-        Probe("clocks") {
+    func makeClockProbe(for nodes: [Int], change: FaultPlanChange) -> FaultEffectProbe {
+        FaultEffectProbe("clocks") {
             let listening = nodes.filter { self.processes.nodes[$0].isListening }
             let unmeasured = nodes.filter { !listening.contains($0) }.map {
-                Measurement.unmeasured("clock of \(self.processes.nodes[$0].name)")
+                Measurement.unreachableTarget("clock of \(self.processes.nodes[$0].name)")
             }
             return await self.verifyClocks(listening, former: change.former) + unmeasured
-                + self.futureTimestamps(within: Self.maxClockLead(of: nodes, before: change))
+                + self.measureFutureTimestamps(within: Self.maxClockLead(of: nodes, before: change))
         }
     }
 
     /// How far the fastest clock was ahead when the fault ended; zero at its start.
-    private static func maxClockLead(of nodes: [Int], before change: PlanChange) -> Int64 {
+    private static func maxClockLead(of nodes: [Int], before change: FaultPlanChange) -> Int64 {
         guard let activeFor = change.activeFor else { return 0 }
         let leads = nodes.map { change.former.clock(of: $0) }.map {
             $0.offsetNanoseconds + Int64($0.driftPPM) * Int64(activeFor / 1_000_000)
@@ -84,11 +84,11 @@ extension ClusterProbes {
     ///
     /// Items with them win over newer writes until real time catches up, which takes at most
     /// `maxClockLead`. Hybrid logical clocks that saw such a timestamp continue from it.
-    private func futureTimestamps(within lead: Int64) async -> [Measurement] {
+    private func measureFutureTimestamps(within lead: Int64) async -> [Measurement] {
         guard lead > 0 else { return [] }
         let nodes = self.processes.members.map(\.index)
-        let reports = await self.statuses(of: nodes).map { $0?.greatestStampNs }
-        let now = TimeText.now
+        let reports = await self.fetchNodeStatuses(of: nodes).map { $0?.greatestStampNs }
+        let now = LocalTimeFormat.now
         let greatest = min(reports.compactMap { $0 }.max() ?? 0, now + UInt64(lead))
         guard greatest > now + Self.reportedLeadMin else { return [] }
         let isHybrid = self.cluster.topology.timestamps == .hybrid
@@ -97,7 +97,7 @@ extension ClusterProbes {
             return clock.offsetNanoseconds > 0 || clock.driftPPM > 0
         }
         // A node that did not respond may hold a later timestamp.
-        let end = (reports.contains(nil) ? "at least until " : "until ") + TimeText.localTime(greatest)
+        let end = (reports.contains(nil) ? "at least until " : "until ") + LocalTimeFormat.localTime(greatest)
         let how = isHybrid ? "run ahead " : "win over newer writes "
         let left = DisplayFormat.duration(greatest - now)
         let what = isHybrid ? "hybrid clocks that saw its timestamps" : "items with its timestamps"
@@ -119,10 +119,10 @@ extension ClusterProbes {
     private static let reportedLeadMin: UInt64 = 100_000_000
 
     /// Reads each clock twice; the reading is nil for a node that did not respond.
-    public func clocks(of nodes: [Int]) async -> [ClockReading?] {
-        let earlier = await self.clockErrors(of: nodes)
+    public func readClocks(of nodes: [Int]) async -> [ClockReading?] {
+        let earlier = await self.readClockOffsets(of: nodes)
         await self.cluster.loop.sleep(milliseconds: 500)
-        let later = await self.clockErrors(of: nodes)
+        let later = await self.readClockOffsets(of: nodes)
         return zip(earlier, later).map { earlier, later in
             guard let earlier, let later else { return nil }
             return ClockReading(
@@ -134,12 +134,12 @@ extension ClusterProbes {
         }
     }
 
-    private func clockErrors(
+    private func readClockOffsets(
         of nodes: [Int]
     ) async -> [(error: Int64, at: UInt64, settings: ClockSettings)?] {
         // The machine's wall clock minus its monotonic one.
         let offset = Int64(readClock(CLOCK_REALTIME)) - Int64(readClock(CLOCK_MONOTONIC))
-        return await self.statuses(of: nodes).map { status in
+        return await self.fetchNodeStatuses(of: nodes).map { status in
             guard let status else { return nil }
             let settings = ClockSettings(
                 offsetNanoseconds: status.clock.offsetNs,
@@ -156,27 +156,27 @@ extension ClusterProbes {
 
     /// Compares the clocks of nodes with the plan, and with the `former` one if it is known.
     public func verifyClocks(_ nodes: [Int], former: FaultPlan?) async -> [Measurement] {
-        let measurements = await self.measureClocks(nodes, former)
+        let measurements = await self.measureClocks(of: nodes, former: former)
         guard !measurements.allSatisfy(\.ok) else { return measurements }
         // A process that was delayed between two readings appears to drift, but not twice.
-        return await self.measureClocks(nodes, former)
+        return await self.measureClocks(of: nodes, former: former)
     }
 
-    private func measureClocks(_ nodes: [Int], _ former: FaultPlan?) async -> [Measurement] {
-        func text(_ clock: ClockSettings) -> String {
+    private func measureClocks(of nodes: [Int], former: FaultPlan?) async -> [Measurement] {
+        func describeClock(_ clock: ClockSettings) -> String {
             let drift = Int64(clock.driftPPM)
             return ClockReading(error: clock.offsetNanoseconds, driftPPM: drift, settings: clock)
                 .text
         }
-        return zip(nodes, await self.clocks(of: nodes)).map { node, reading in
+        return zip(nodes, await self.readClocks(of: nodes)).map { node, reading in
             let (before, expected) = (former?.clock(of: node), self.processes.plan.clock(of: node))
             let isSame = before.flatMap { reading?.measurementMatches($0) } ?? false
             return Measurement(
                 "\(self.processes.nodes[node].name) relative to "
                     + "\(self.processes.nodes[node].node.host ?? "the machine")",
-                before: before.map(text) ?? "not measured",
+                before: before.map(describeClock) ?? "not measured",
                 after: reading?.text ?? "no answer",
-                expected: text(expected),
+                expected: describeClock(expected),
                 ok: reading?.matches(expected) ?? false,
                 unproved: isSame ? "no measurable difference" : nil
             )

@@ -66,18 +66,18 @@ extension EndpointEffect {
 extension ClusterProbes {
     /// Sends `GET /` to a region's port, as a client would.
     func checkEndpoint(_ region: Int) async -> EndpointProbeResult {
-        let effect = self.processes.plan.endpoint(of: region)
+        let effect = self.processes.plan.endpointEffect(of: region)
         let timeout =
-            Processes.probeTimeout(forSilence: effect.isSilent) + effect.latency / 1_000_000
+            ClusterProcessManager.probeTimeout(expectingTimeout: effect.isSilent) + effect.latency / 1_000_000
         let port = self.cluster.ports.regions[region]
         let request = HTTPClient.Request("GET", "/", port: port, timeoutMilliseconds: timeout)
         return EndpointProbeResult(await self.cluster.http.send(request), under: effect)
     }
 
-    func endpointProbe(_ region: Int, _ change: PlanChange) -> Probe {
+    func makeEndpointProbe(region: Int, change: FaultPlanChange) -> FaultEffectProbe {
         let request = "GET http://127.0.0.1:\(self.cluster.ports.regions[region])/"
-        let former = change.former.endpoint(of: region)
-        return Probe(request) {
+        let former = change.former.endpointEffect(of: region)
+        return FaultEffectProbe(request) {
             let after = await self.checkEndpoint(region)
             let others = self.processes.plan.faults(ofEndpoint: region).filter {
                 $0 != change.fault
@@ -88,37 +88,37 @@ extension ClusterProbes {
                 after: after.text,
                 expected: after.effect.expectation,
                 ok: after.isAsExpected,
-                unproved: after.showsChange(from: former) ? nil : Measurement.noChangeReason(others)
+                unproved: after.showsChange(from: former) ? nil : Measurement.explainNoChange(overlappingFaults: others)
             )
             return [measurement]
         }
     }
 
     /// Resolves the region's name at the cluster's DNS server.
-    func dnsProbe(_ region: Int, _ change: PlanChange) -> Probe {
-        let name = RouteName.regional(self.cluster.topology.regions[region].name)
+    func makeDNSProbe(region: Int, change: FaultPlanChange) -> FaultEffectProbe {
+        let name = EndpointDNSName.regional(self.cluster.topology.regions[region].name)
         let subject = "dig \(name.text)"
-        func records(_ plan: FaultPlan) -> String {
-            Self.text(records: plan.endpoint(of: region).hasEmptyRecord ? 0 : 1)
+        func expectedDNSResult(_ plan: FaultPlan) -> String {
+            Self.formatDNSResult(records: plan.endpointEffect(of: region).hasEmptyRecord ? 0 : 1)
         }
-        return Probe(subject) {
-            let after = await self.lookUp(name)
-            let (before, expected) = (records(change.former), records(self.processes.plan))
+        return FaultEffectProbe(subject) {
+            let after = await self.resolveDNSName(name)
+            let (before, expected) = (expectedDNSResult(change.former), expectedDNSResult(self.processes.plan))
             let measurement = Measurement(
                 subject,
                 before: before,
                 after: after,
                 expected: expected,
                 ok: after == expected,
-                unproved: after == before ? Measurement.noChangeReason([]) : nil
+                unproved: after == before ? Measurement.explainNoChange(overlappingFaults: []) : nil
             )
             return [measurement]
         }
     }
 
     /// Queries the DNS server over TCP, where each message has a length prefix.
-    private func lookUp(_ name: RouteName) async -> String {
-        let query = DNSQuery.message(for: name)
+    private func resolveDNSName(_ name: EndpointDNSName) async -> String {
+        let query = DNSQuery.encodeQuery(for: name)
         var reply: [UInt8] = []
         await withCheckedContinuation { (continuation: CheckedContinuation<Void, Never>) in
             self.cluster.loop.sendRequest(
@@ -132,11 +132,11 @@ extension ClusterProbes {
                 done: { _ in continuation.resume() }
             )
         }
-        return DNSQuery.recordCount(in: Array(reply.dropFirst(2))).map(Self.text(records:))
+        return DNSQuery.recordCount(in: Array(reply.dropFirst(2))).map(Self.formatDNSResult(records:))
             ?? "no answer"
     }
 
-    private static func text(records: Int) -> String {
-        "NOERROR, " + DisplayFormat.count(records, "record")
+    private static func formatDNSResult(records: Int) -> String {
+        "NOERROR, " + DisplayFormat.pluralize(records, "record")
     }
 }

@@ -7,12 +7,12 @@ import HTTPClient
 public import Primitives
 
 /// A directed link, and what a probe should see on it.
-public typealias ProbedLink = (link: DirectedLink, expectation: LinkExpectation)
+public typealias ProbedLink = (link: DirectedLink, expectation: ExpectedLinkBehavior)
 
 extension FaultPlan {
     /// What a probe should measure on a link; with `former`, also a change of loss or bandwidth.
-    public func expectation(_ link: DirectedLink, former: LinkSettings? = nil) -> LinkExpectation {
-        LinkExpectation(
+    public func linkExpectation(for link: DirectedLink, former: LinkSettings? = nil) -> ExpectedLinkBehavior {
+        ExpectedLinkBehavior(
             forward: self.links.settings(of: link),
             backward: self.links.settings(of: DirectedLink(from: link.target, to: link.source)),
             former: former
@@ -27,8 +27,8 @@ extension ClusterProbes {
     /// A first probe can miss, because nodes reconnect after a heal and a busy machine delays
     /// replies. Only the links that missed are probed again: under load, all links rarely pass in
     /// the same round. With `former`, loss and bandwidth are measured too.
-    public func verify(_ links: [DirectedLink], former: FaultPlan? = nil) async -> [Measurement] {
-        let before = links.map { former?.expectation($0) }
+    public func verifyLinks(_ links: [DirectedLink], former: FaultPlan? = nil) async -> [Measurement] {
+        let before = links.map { former?.linkExpectation(for: $0) }
         let deadline = self.cluster.loop.now + 3_000_000_000
         var measurements = links.map { _ in Measurement?.none }
         var pending = Array(links.indices)
@@ -37,26 +37,26 @@ extension ClusterProbes {
             let probed = pending.map { index in
                 (
                     links[index],
-                    self.processes.plan.expectation(links[index], former: before[index]?.forward)
+                    self.processes.plan.linkExpectation(for: links[index], former: before[index]?.forward)
                 )
             }
-            let probes = await self.probe(probed)
+            let probes = await self.probeLinks(probed)
             for (position, index) in pending.enumerated() {
                 let (link, expectation) = probed[position]
                 let source = self.processes.nodes[link.source].name
                 let probe = probes[position]
                 let showsChange =
                     before[index].map { former in
-                        probe.map { expectation.showsChange($0, from: former) } ?? false
+                        probe.map { expectation.probeShowsChange($0, from: former) } ?? false
                     } ?? true
                 measurements[index] = Measurement(
                     "\(source) → \(self.processes.nodes[link.target].name)",
                     before: before[index]?.text ?? "not measured",
                     after: probe?.text ?? "\(source) does not respond",
                     expected: expectation.text
-                        + (probe?.distance == nil || probe?.roundTrips == []
+                        + (probe?.realLatency == nil || probe?.roundTrips == []
                             ? "" : ", plus real network latency"),
-                    ok: probe.map(expectation.accepts) ?? false,
+                    ok: probe.map(expectation.matchesProbe) ?? false,
                     unproved: showsChange ? nil : "no measurable difference"
                 )
             }
@@ -69,7 +69,7 @@ extension ClusterProbes {
     /// Makes each link's source probe its target, and fetches the target's arrival count.
     ///
     /// The result is nil for a link whose source did not respond.
-    public func probe(_ links: [ProbedLink], count: Int = 5) async -> [LinkProbe?] {
+    public func probeLinks(_ links: [ProbedLink], count: Int = 5) async -> [LinkProbeResult?] {
         let requests = links.map { link, expectation in
             let timeout = expectation.timeoutMilliseconds + self.roundTripBound(of: link) / 1_000_000
             let request = NodeAPI.ProbeRequest {
@@ -77,19 +77,19 @@ extension ClusterProbes {
                 ($0.count, $0.timeoutMs) = (count, Int(timeout))
             }
             let port = self.processes.nodes[link.source].port
-            return NodeAPI.probe.request(request, port: port, timeoutMilliseconds: timeout + 2_000)
+            return NodeAPI.probe.makeRequest(request, port: port, timeoutMilliseconds: timeout + 2_000)
         }
-        let responses = await self.cluster.http.sendAll(requests).map(NodeAPI.probe.response)
-        var probes = responses.map { $0.map(LinkProbe.init) }
-        let arrivals = await self.arrivals(links, responses.map { $0?.run })
+        let responses = await self.cluster.http.sendAll(requests).map(NodeAPI.probe.decodeResponse)
+        var probes = responses.map { $0.map(LinkProbeResult.init) }
+        let arrivals = await self.fetchFrameArrivals(on: links, runs: responses.map { $0?.run })
         for (index, reported) in arrivals.enumerated() {
             probes[index]?.arrived = reported?.arrived
             if links[index].expectation.mayTimeOut {
-                probes[index]?.timeout = LinkExpectation.timeoutMax
+                probes[index]?.timeout = ExpectedLinkBehavior.timeoutMax
             }
         }
-        await self.measureThroughput(links, &probes)
-        await self.measureLoss(links, &probes)
+        await self.measureThroughput(of: links, into: &probes)
+        await self.measureLoss(of: links, into: &probes)
         return probes
     }
 
@@ -100,12 +100,12 @@ extension ClusterProbes {
         }
     }
 
-    private func measureThroughput(_ links: [ProbedLink], _ probes: inout [LinkProbe?]) async {
-        let count = LinkExpectation.bandwidthFrames + 1
-        let bursts = links.indices.map { index -> Burst? in
+    private func measureThroughput(of links: [ProbedLink], into probes: inout [LinkProbeResult?]) async {
+        let count = ExpectedLinkBehavior.bandwidthFrames + 1
+        let bursts = links.indices.map { index -> FrameBurst? in
             let bytes = links[index].expectation.bandwidthFrameBytes
             guard bytes > 0, Self.hasReplies(probes[index]) else { return nil }
-            return Burst(frames: count, bytes: bytes, spanMilliseconds: 0)
+            return FrameBurst(frames: count, bytes: bytes, spanMilliseconds: 0)
         }
         for (index, reported) in await self.sendBursts(bursts, over: links).enumerated() where bursts[index] != nil
         {
@@ -116,50 +116,50 @@ extension ClusterProbes {
         }
     }
 
-    private func measureLoss(_ links: [ProbedLink], _ probes: inout [LinkProbe?]) async {
-        let bursts = links.indices.map { index -> Burst? in
+    private func measureLoss(of links: [ProbedLink], into probes: inout [LinkProbeResult?]) async {
+        let bursts = links.indices.map { index -> FrameBurst? in
             let frames = links[index].expectation.lossFrames
             guard frames > 0, Self.hasReplies(probes[index]) else { return nil }
-            return Burst(frames: frames, bytes: 0, spanMilliseconds: 700)
+            return FrameBurst(frames: frames, bytes: 0, spanMilliseconds: 700)
         }
         for (index, reported) in await self.sendBursts(bursts, over: links).enumerated() where bursts[index] != nil
         {
-            probes[index]?.losses = LossReading(
+            probes[index]?.losses = PacketLossReading(
                 lost: reported?.lost ?? 0,
-                among: reported?.among ?? 0
+                total: reported?.among ?? 0
             )
         }
     }
 
     /// Whether any probe returned in time; if none did, a burst would not arrive either.
-    private static func hasReplies(_ probe: LinkProbe?) -> Bool {
+    private static func hasReplies(_ probe: LinkProbeResult?) -> Bool {
         probe?.roundTrips.isEmpty == false
     }
 
     /// Sends bursts, waits until they arrive or time out, and returns the receivers' reports.
-    private func sendBursts(_ bursts: [Burst?], over links: [ProbedLink]) async -> [NodeAPI.Arrivals?] {
+    private func sendBursts(_ bursts: [FrameBurst?], over links: [ProbedLink]) async -> [NodeAPI.Arrivals?] {
         guard bursts.contains(where: { $0 != nil }) else { return links.map { _ in nil } }
         var runs: [UInt64?] = links.map { _ in nil }
         let loaded = links.indices.filter { bursts[$0] != nil }
         let requests = loaded.map { index -> HTTPClient.Request in
-            let burst = bursts[index] ?? Burst(frames: 0, bytes: 0, spanMilliseconds: 0)
+            let burst = bursts[index] ?? FrameBurst(frames: 0, bytes: 0, spanMilliseconds: 0)
             let (link, span) = (links[index].link, burst.spanMilliseconds)
             let request = NodeAPI.LoadRequest {
                 $0.to = self.processes.nodes[link.target].name
                 ($0.frames, $0.bytes, $0.spanMs) = (burst.frames, burst.bytes, Int(span))
             }
             let port = self.processes.nodes[link.source].port
-            return NodeAPI.load.request(request, port: port, timeoutMilliseconds: span + 2_000)
+            return NodeAPI.load.makeRequest(request, port: port, timeoutMilliseconds: span + 2_000)
         }
         for (index, result) in zip(loaded, await self.cluster.http.sendAll(requests)) {
-            runs[index] = NodeAPI.load.response(result)?.run
+            runs[index] = NodeAPI.load.decodeResponse(result)?.run
         }
         let delay = loaded.map { links[$0].expectation.burstDelay }.max() ?? 0
         let timeout = loaded.map { links[$0].expectation.burstTimeout }.max() ?? 0
         let deadline = self.cluster.loop.now + timeout
         await self.cluster.loop.sleep(milliseconds: delay / 1_000_000 + 20)
         while true {
-            let reported = await self.arrivals(links, runs)
+            let reported = await self.fetchFrameArrivals(on: links, runs: runs)
             let isComplete = loaded.allSatisfy { index in
                 reported[index]?.arrived == bursts[index]?.frames
             }
@@ -169,7 +169,7 @@ extension ClusterProbes {
     }
 
     /// Fetches each target's arrivals for a run; nil if there is no run or no response.
-    private func arrivals(_ links: [ProbedLink], _ runs: [UInt64?]) async -> [NodeAPI.Arrivals?] {
+    private func fetchFrameArrivals(on links: [ProbedLink], runs: [UInt64?]) async -> [NodeAPI.Arrivals?] {
         let polled = links.indices.filter { runs[$0] != nil }
         let requests = polled.map { index -> HTTPClient.Request in
             let (link, expectation) = links[index]
@@ -178,18 +178,18 @@ extension ClusterProbes {
                 $0.latencyUs = expectation.forward.latency / 1_000
             }
             let port = self.processes.nodes[link.target].port
-            return NodeAPI.arrivals.request(request, port: port, timeoutMilliseconds: 1_000)
+            return NodeAPI.arrivals.makeRequest(request, port: port, timeoutMilliseconds: 1_000)
         }
         var reported: [NodeAPI.Arrivals?] = links.map { _ in nil }
         for (index, result) in zip(polled, await self.cluster.http.sendAll(requests)) {
-            reported[index] = NodeAPI.arrivals.response(result)
+            reported[index] = NodeAPI.arrivals.decodeResponse(result)
         }
         return reported
     }
 }
 
 /// A batch of frames to send over a link, spread over a time span or all at once.
-private struct Burst {
+private struct FrameBurst {
     var frames: Int
     /// The padding in each frame.
     var bytes: Int

@@ -4,18 +4,18 @@ import ControlAPI
 public import FaultModel
 
 extension ClusterProbes {
-    func linkProbe(_ links: [DirectedLink], _ change: PlanChange) -> Probe {
-        Probe("links") {
-            let unmeasured = self.silentEnds(of: links).map {
-                Measurement.unmeasured("links of \($0)")
+    func makeLinkProbe(for links: [DirectedLink], change: FaultPlanChange) -> FaultEffectProbe {
+        FaultEffectProbe("links") {
+            let unmeasured = self.unreachableLinkEnds(of: links).map {
+                Measurement.unreachableTarget("links of \($0)")
             }
-            return await self.verify(self.sample(of: links), former: change.former) + unmeasured
+            return await self.verifyLinks(self.sampleLinks(from: links), former: change.former) + unmeasured
         }
     }
 
     /// Picks one link in both directions per pair of regions, or of nodes in a region, among the
     /// nodes that listen.
-    public func sample(of links: some Sequence<DirectedLink>) -> [DirectedLink] {
+    public func sampleLinks(from links: some Sequence<DirectedLink>) -> [DirectedLink] {
         let limit = 16
         var seen: Set<[String]> = []
         var sample: [DirectedLink] = []
@@ -23,7 +23,7 @@ extension ClusterProbes {
             let source = self.processes.nodes[link.source]
             let target = self.processes.nodes[link.target]
             guard source.isListening, target.isListening, sample.count < limit else { continue }
-            guard seen.insert(self.endNames(of: link)).inserted else { continue }
+            guard seen.insert(self.sourceAndTargetNames(of: link)).inserted else { continue }
             for direction in [link, DirectedLink(from: link.target, to: link.source)]
             where !sample.contains(direction) { sample.append(direction) }
         }
@@ -31,7 +31,7 @@ extension ClusterProbes {
     }
 
     /// Names the ends of a link: two regions, or two nodes of one region.
-    private func endNames(of link: DirectedLink) -> [String] {
+    private func sourceAndTargetNames(of link: DirectedLink) -> [String] {
         let (source, target) = (
             self.processes.nodes[link.source], self.processes.nodes[link.target]
         )
@@ -40,11 +40,11 @@ extension ClusterProbes {
     }
 
     /// Names the regions, or groups of nodes, at an end of these links where no node listens.
-    private func silentEnds(of links: some Sequence<DirectedLink>) -> [String] {
+    private func unreachableLinkEnds(of links: some Sequence<DirectedLink>) -> [String] {
         // The nodes at the two ends, keyed by the names of those ends.
         var ends: [[String]: [Set<Int>]] = [:]
         for link in links {
-            let names = self.endNames(of: link)
+            let names = self.sourceAndTargetNames(of: link)
             ends[names, default: [[], []]][0].insert(link.source)
             ends[names, default: [[], []]][1].insert(link.target)
         }
@@ -55,7 +55,7 @@ extension ClusterProbes {
             let region = self.processes.nodes[nodes[0]].region
             let isEntireRegion = nodes.count == self.processes.members.filter { $0.region == region }.count
             return isEntireRegion
-                ? region : NameList.text(nodes.map { self.processes.nodes[$0].name }, max: 3)
+                ? region : NameList.format(nodes.map { self.processes.nodes[$0].name }, max: 3)
         }
     }
 }

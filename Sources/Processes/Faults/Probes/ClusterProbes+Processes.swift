@@ -7,26 +7,26 @@ import HTTPClient
 
 /// Verifies faults on processes by sending each node a request.
 extension ClusterProbes {
-    func processProbe(_ nodes: [Int], _ change: PlanChange) -> Probe {
+    func makeProcessProbe(for nodes: [Int], change: FaultPlanChange) -> FaultEffectProbe {
         let before = nodes.map { self.processes.nodes[$0] }.map {
             (effect: $0.effect, text: $0.stateText)
         }
-        return Probe(NameList.text(nodes.map { self.processes.nodes[$0].name }, max: 3)) {
+        return FaultEffectProbe(NameList.format(nodes.map { self.processes.nodes[$0].name }, max: 3)) {
             let after = await self.processes.probeLiveness(of: nodes)
             return nodes.indices.compactMap { index in
-                self.measure(nodes[index], before[index], after[index], besides: change.fault)
+                self.compareProcessState(of: nodes[index], before: before[index], after: after[index], faultID: change.fault)
             }
         }
     }
 
     /// Verifies that each node is a new process, and after a wipe a new incarnation.
-    func restartProbe(_ nodes: [Int], wipes: Bool, _ change: PlanChange) -> Probe {
+    func makeRestartProbe(for nodes: [Int], wipes: Bool, change: FaultPlanChange) -> FaultEffectProbe {
         let before = nodes.map {
             (pid: self.processes.nodes[$0].pid, text: self.processes.nodes[$0].stateText)
         }
-        return Probe("processes") {
+        return FaultEffectProbe("processes") {
             let elapsed = DisplayFormat.duration(self.cluster.loop.now - change.at)
-            let after = await self.processes.probeLiveness(of: nodes).map(Self.processIdentity)
+            let after = await self.processes.probeLiveness(of: nodes).map(Self.parseProcessIdentity)
             return nodes.indices.map { index in
                 let (process, new) = (self.processes.nodes[nodes[index]], after[index])
                 // Peers recognize a wiped node as a new replica by its incarnation.
@@ -46,62 +46,62 @@ extension ClusterProbes {
         }
     }
 
-    private static func processIdentity(_ result: HTTPResult) -> (pid: Int?, incarnation: Int?, text: String)
+    private static func parseProcessIdentity(_ result: HTTPResult) -> (pid: Int?, incarnation: Int?, text: String)
     {
-        guard let status = NodeAPI.status.response(result) else { return (nil, nil, "not running") }
+        guard let status = NodeAPI.status.decodeResponse(result) else { return (nil, nil, "not running") }
         let (pid, incarnation) = (Int(status.pid), Int(status.incarnation))
         // A wiped node has no incarnation until a majority of the catalog admits it.
         let suffix = incarnation == 0 ? ", not rejoined yet" : ", incarnation \(incarnation)"
         return (pid, incarnation, "process \(pid)\(suffix)")
     }
 
-    private func measure(
-        _ node: Int,
-        _ before: (effect: ProcessEffect?, text: String),
-        _ after: HTTPResult,
-        besides id: Int
+    private func compareProcessState(
+        of node: Int,
+        before: (effect: ProcessEffect?, text: String),
+        after: HTTPResult,
+        faultID id: Int
     ) -> Measurement? {
-        let (process, effect) = (self.processes.nodes[node], self.processes.plan.process(of: node))
+        let (process, effect) = (self.processes.nodes[node], self.processes.plan.processEffect(of: node))
         // A process that crashed says nothing about the fault.
         guard process.pid != nil || effect == .killed else { return nil }
         let others =
-            effect.map { self.processes.plan.faults(keeping: node, $0) }?.filter { $0 != id } ?? []
+            effect.map { self.processes.plan.processFaults(on: node, effect: $0) }?.filter { $0 != id } ?? []
         let names = others.map { "f\($0)" }.joined(separator: ", ")
         // A process that was frozen before it opened its port refuses connections.
         let isFrozenEarly = effect == .stopped && process.condition == .starting
         return Measurement(
             process.name,
             before: before.text,
-            after: Self.text(after) + (names.isEmpty ? "" : " (by \(names))"),
-            expected: Self.expectation(effect),
-            ok: Self.matches(after, effect)
+            after: Self.describeHTTPResult(after) + (names.isEmpty ? "" : " (by \(names))"),
+            expected: Self.describeExpectedResult(for: effect),
+            ok: Self.responseMatches(after, effect: effect)
                 || isFrozenEarly && after == .failure(.refused),
-            unproved: before.effect == effect ? self.noChangeReason(node: node, others: others, fault: id) : nil
+            unproved: before.effect == effect ? self.explainUnchangedProcess(node: node, others: others, fault: id) : nil
         )
     }
 
     /// Explains why the start or end of a fault did not change a process.
-    private func noChangeReason(node: Int, others: [Int], fault id: Int) -> String {
-        guard self.processes.plan.process(of: node) == .killed else {
-            return Measurement.noChangeReason(others)
+    private func explainUnchangedProcess(node: Int, others: [Int], fault id: Int) -> String {
+        guard self.processes.plan.processEffect(of: node) == .killed else {
+            return Measurement.explainNoChange(overlappingFaults: others)
         }
-        if self.processes.plan.faults(keeping: node, .stopped).contains(id) {
+        if self.processes.plan.processFaults(on: node, effect: .stopped).contains(id) {
             return "the node is down and will be frozen when it starts"
         }
         // The healed fault may be a freeze of a node that another fault has killed.
         return self.processes.plan.contains(fault: id)
-            ? Measurement.noChangeReason(others) : "the node stays down"
+            ? Measurement.explainNoChange(overlappingFaults: others) : "the node stays down"
     }
 
-    private static func matches(_ result: HTTPResult, _ effect: ProcessEffect?) -> Bool {
+    private static func responseMatches(_ result: HTTPResult, effect: ProcessEffect?) -> Bool {
         switch effect {
         case .killed: result == .failure(.refused)
         case .stopped: result == .failure(.timedOut)
-        case nil: Processes.isResponse(result)
+        case nil: ClusterProcessManager.didRespond(result)
         }
     }
 
-    private static func expectation(_ effect: ProcessEffect?) -> String {
+    private static func describeExpectedResult(for effect: ProcessEffect?) -> String {
         switch effect {
         case .killed: HTTPFailure.refused.description
         case .stopped: HTTPFailure.timedOut.description
@@ -109,10 +109,10 @@ extension ClusterProbes {
         }
     }
 
-    private static func text(_ result: HTTPResult) -> String {
+    private static func describeHTTPResult(_ result: HTTPResult) -> String {
         switch result {
         case .success(let response):
-            let pid = NodeAPI.status.response(result).map { "process \($0.pid) " } ?? ""
+            let pid = NodeAPI.status.decodeResponse(result).map { "process \($0.pid) " } ?? ""
             return "\(pid)responds in \(DisplayFormat.duration(response.elapsed))"
         case .failure(let failure): return failure.description
         }
@@ -122,17 +122,17 @@ extension ClusterProbes {
 extension NodeProcess {
     /// The state of the process, in the terms of the fault plan.
     fileprivate var effect: ProcessEffect? {
-        self.isDown || self.condition == .stopping ? .killed : self.isStopped ? .stopped : nil
+        self.isDown || self.condition == .stopping ? .killed : self.isFrozen ? .stopped : nil
     }
 
     var stateText: String {
-        ProcessEffect.stateText(pid: self.effect == .killed ? nil : self.pid, self.isStopped)
+        ProcessEffect.describeProcess(pid: self.effect == .killed ? nil : self.pid, isFrozen: self.isFrozen)
     }
 }
 
 extension ProcessEffect {
     /// Describes a process before a fault changes it.
-    static func stateText(pid: Int32?, _ isStopped: Bool) -> String {
+    static func describeProcess(pid: Int32?, isFrozen isStopped: Bool) -> String {
         pid.map { "process \($0) \(isStopped ? "frozen" : "running")" } ?? "not running"
     }
 }

@@ -8,15 +8,15 @@ import HTTPClient
 
 /// Verifies a fault on DAX nodes, and reports which node is the primary afterward.
 @MainLoop final class DaxProbe {
-    private struct Observation {
+    private struct NodePollResult {
         var pid: Int32?
         var result: HTTPResult
 
         var text: String {
             switch self.result {
             case .success:
-                let status = DaxNodeAPI.status.response(self.result)
-                let items = status.map { " with " + DisplayFormat.count($0.items, "item") }
+                let status = DaxNodeAPI.status.decodeResponse(self.result)
+                let items = status.map { " with " + DisplayFormat.pluralize($0.items, "item") }
                 return "process \(self.pid ?? 0) responds" + (items ?? "")
             case .failure(let failure): return failure.description
             }
@@ -25,44 +25,44 @@ import HTTPClient
 
     private let nodes: [DaxProcess]
     private let clusters: [DaxCluster]
-    private let processes: Processes
+    private let processes: ClusterProcessManager
     private var cluster: ClusterContext { self.processes.cluster }
-    private let change: PlanChange
+    private let change: FaultPlanChange
     private let before: [(pid: Int32?, isStopped: Bool)]
     private let primaries: [String]
 
-    init(_ change: PlanChange, in processes: Processes, where isTarget: (DaxPlan.Node) -> Bool) {
+    init(_ change: FaultPlanChange, in processes: ClusterProcessManager, where isTarget: (DaxClusterLayout.Node) -> Bool) {
         self.processes = processes
         self.change = change
         self.nodes = processes.dax.nodes.filter { isTarget($0.node) }
         self.clusters = processes.dax.clusters.filter { $0.plan.nodes.contains(where: isTarget) }
         self.primaries = self.clusters.map { $0.primary?.name ?? "none" }
-        self.before = self.nodes.map { ($0.isExiting ? nil : $0.pid, $0.isStopped) }
+        self.before = self.nodes.map { ($0.isExiting ? nil : $0.pid, $0.isFrozen) }
     }
 
-    /// Returns no probe if there are no nodes; `areNew` expects each to be a new process.
-    func probes(areNew: Bool = false) -> [Probe] {
+    /// Returns no probe if there are no nodes; with `expectsRestart`, each must be a new process.
+    func makeProbes(expectsRestart: Bool = false) -> [FaultEffectProbe] {
         guard !self.nodes.isEmpty else { return [] }
-        let names = NameList.text(self.nodes.map(\.name), max: 3)
-        return [Probe(names) { await self.measure(areNew: areNew) }]
+        let names = NameList.format(self.nodes.map(\.name), max: 3)
+        return [FaultEffectProbe(names) { await self.measureNodes(expectsRestart: expectsRestart) }]
     }
 
     /// Sends a request to each node's port, regardless of the process state on record.
-    private func pollNodes() async -> [Observation] {
+    private func pollNodes() async -> [NodePollResult] {
         let pids = self.nodes.map(\.pid)
         let results = await self.cluster.http.sendAll(
             self.nodes.map {
-                DaxNodeAPI.status.request(
+                DaxNodeAPI.status.makeRequest(
                     port: $0.port,
-                    timeoutMilliseconds: Processes.probeTimeout(forSilence: $0.isStopped)
+                    timeoutMilliseconds: ClusterProcessManager.probeTimeout(expectingTimeout: $0.isFrozen)
                 ).onNewConnection
             }
         )
-        return zip(pids, results).map { Observation(pid: $0, result: $1) }
+        return zip(pids, results).map { NodePollResult(pid: $0, result: $1) }
     }
 
     /// Compares the nodes with the plan, and reports the primary once all nodes agree on one.
-    private func measure(areNew: Bool) async -> [Measurement] {
+    private func measureNodes(expectsRestart: Bool) async -> [Measurement] {
         await self.processes.dax.waitForExits()
         var problem: String?
         do throws(ClusterError) {
@@ -87,24 +87,24 @@ import HTTPClient
         let present = self.nodes.indices.filter { index in
             self.processes.dax.nodes.contains { $0 === self.nodes[index] }
         }
-        return present.map { self.measure($0, after[$0], isNew: areNew) } + primaries
+        return present.map { self.measureNode(at: $0, result: after[$0], expectsRestart: expectsRestart) } + primaries
     }
 
-    private func measure(_ index: Int, _ after: Observation, isNew: Bool) -> Measurement {
+    private func measureNode(at index: Int, result after: NodePollResult, expectsRestart: Bool) -> Measurement {
         let (node, before) = (self.nodes[index], self.before[index])
         let holds = self.processes.plan.dax.entries(on: node.node)
         // A dead node is not started while a fault would freeze it.
         let failure: HTTPFailure? = holds.isEmpty ? nil : node.pid == nil ? .refused : .timedOut
         let former: HTTPFailure? = before.pid == nil ? .refused : before.isStopped ? .timedOut : nil
-        let responds = Processes.isResponse(after.result) && !(isNew && after.pid == before.pid)
+        let responds = ClusterProcessManager.didRespond(after.result) && !(expectsRestart && after.pid == before.pid)
         let others = holds.map(\.fault).filter { $0 != self.change.fault }
         return Measurement(
             node.name,
-            before: ProcessEffect.stateText(pid: before.pid, before.isStopped),
+            before: ProcessEffect.describeProcess(pid: before.pid, isFrozen: before.isStopped),
             after: after.text,
-            expected: failure?.description ?? (isNew ? "a new process" : "responds"),
+            expected: failure?.description ?? (expectsRestart ? "a new process" : "responds"),
             ok: failure.map { after.result == .failure($0) } ?? responds,
-            unproved: former == failure && !isNew ? Measurement.noChangeReason(others) : nil
+            unproved: former == failure && !expectsRestart ? Measurement.explainNoChange(overlappingFaults: others) : nil
         )
     }
 }

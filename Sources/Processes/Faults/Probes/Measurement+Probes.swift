@@ -4,23 +4,23 @@ import FaultModel
 
 extension Measurement {
     /// Explains that nothing changed, because these other faults have the same effect.
-    static func noChangeReason(_ others: [Int]) -> String {
+    static func explainNoChange(overlappingFaults others: [Int]) -> String {
         guard !others.isEmpty else { return "already in this state" }
-        let names = NameList.text(others.map { "f\($0)" }, max: 8)
+        let names = NameList.format(others.map { "f\($0)" }, max: 8)
         return "same effect as \(names)"
     }
 
     /// The result for a target where no node responds; its nodes get the fault when they run again.
-    static func unmeasured(_ what: String) -> Measurement {
-        Self.missing(what, because: "no node there responds")
+    static func unreachableTarget(_ what: String) -> Measurement {
+        Self.notMeasured(what, because: "no node there responds")
     }
 
     /// The result of a probe that was still running when its fault ended.
-    static func tooShort(_ what: String) -> Measurement {
-        Self.missing(what, because: "the fault was too short to probe")
+    static func faultTooShortToProbe(_ what: String) -> Measurement {
+        Self.notMeasured(what, because: "the fault was too short to probe")
     }
 
-    private static func missing(_ what: String, because reason: String) -> Measurement {
+    private static func notMeasured(_ what: String, because reason: String) -> Measurement {
         Measurement(
             what,
             before: "not measured",

@@ -8,12 +8,12 @@ import HTTPClient
 
 /// Keeps the hit counters of the faults that select requests.
 extension FaultController {
-    /// Polls the processes that have rules, so that ``list`` has their latest counters.
-    public func refreshHits(timeoutMilliseconds timeout: UInt64 = 5_000) async {
-        let names = Set(self.scheduler.faults.flatMap(\.tally.sourceNames))
-        _ = await MainLoop.map(Array(names)) { name in
+    /// Polls the processes that have rules, so that ``activeFaults`` has their latest counters.
+    public func refreshRuleHitCounts(timeoutMilliseconds timeout: UInt64 = 5_000) async {
+        let names = Set(self.scheduler.faults.flatMap(\.hitCounter.sourceNames))
+        _ = await MainLoop.concurrentMap(Array(names)) { name in
             let node = self.processes.nodes.last { $0.name == name }
-            let source = self.settings.source(node)
+            let source = self.settings.currentProcess(of: node)
             var hits: RuleHits?
             if node?.shouldRespond != false {
                 hits = await self.cluster.http.call(
@@ -22,35 +22,35 @@ extension FaultController {
                     timeoutMilliseconds: timeout
                 )
             }
-            let current = self.settings.source(node)
+            let current = self.settings.currentProcess(of: node)
             for active in self.scheduler.faults {
                 let rules = current == source ? hits?.rules : nil
-                active.tally.refresh(current, rules: rules?.filter { active.isNamed($0.id) })
+                active.hitCounter.recordPolledCounts(from: current, rules: rules?.filter { active.matchesName($0.id) })
             }
         }
     }
 
     /// Records the result of sending rules to a process; `hits` is nil if it did not confirm them.
-    func recordHits(_ hits: RuleHits?, after rules: [RequestRule], from source: RuleSource) {
+    func recordRuleHits(_ hits: RuleHits?, after rules: [RequestRule], from source: RuleEnforcingProcess) {
         for active in self.scheduler.faults where active.fault.rule != nil {
             guard let hits else {
-                active.tally.markUnconfirmed(source, ids: rules.map(\.id).filter(active.isNamed))
+                active.hitCounter.markRulesUnconfirmed(source, ids: rules.map(\.id).filter(active.matchesName))
                 continue
             }
-            active.tally.confirm(
-                source,
-                rules: hits.rules.filter { active.isNamed($0.id) },
-                removed: (hits.removed ?? []).filter { active.isNamed($0.id) }
+            active.hitCounter.recordConfirmedRules(
+                from: source,
+                rules: hits.rules.filter { active.matchesName($0.id) },
+                removed: (hits.removed ?? []).filter { active.matchesName($0.id) }
             )
         }
     }
 
     /// Reports an active fault, or one that selected requests and has ended recently.
-    public func status(of id: String) async throws(APIError) -> FaultStatus {
+    public func faultStatus(of id: String) async throws(APIError) -> FaultStatus {
         guard
-            let active = (self.scheduler.faults + self.endedRules).first(where: { $0.isNamed(id) })
+            let active = (self.scheduler.faults + self.endedRules).first(where: { $0.matchesName(id) })
         else { throw self.notActiveError(id) }
-        if active.end == nil, active.fault.rule != nil { await self.refreshHits() }
+        if active.end == nil, active.fault.rule != nil { await self.refreshRuleHitCounts() }
         var status = active.status(now: self.cluster.loop.now)
         status.ended = active.end != nil
         return status

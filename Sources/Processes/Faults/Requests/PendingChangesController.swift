@@ -8,7 +8,7 @@ import UserText
 
 /// Lists and delivers the changes that wait at the leaders of all partitions.
 @MainLoop public struct PendingChangesController {
-    private let processes: Processes
+    private let processes: ClusterProcessManager
     private var cluster: ClusterContext { self.processes.cluster }
 
     /// The most changes in a list, and the most IDs in a delivery.
@@ -18,7 +18,7 @@ import UserText
 
     public init(_ faults: FaultController) { self.processes = faults.processes }
 
-    public func list(_ request: PendingRequest) async throws(APIError) -> PendingChanges {
+    public func listChanges(_ request: PendingRequest) async throws(APIError) -> PendingChanges {
         let limit = request.limit ?? Self.changesShown
         guard (1...Self.changesMax).contains(limit) else {
             throw APIError(400, "the limit must be from 1 to \(Self.changesMax)")
@@ -26,7 +26,7 @@ import UserText
         let nodes = try self.nodes(in: request.source)
         var result = PendingChanges()
         var (seen, lists) = (Set<String>(), [[PendingChange]]())
-        for (node, response) in await self.call(NodeAPI.pending, request, on: nodes, timeoutMilliseconds: 5_000) {
+        for (node, response) in await self.callNodes(NodeAPI.pending, request: request, on: nodes, timeoutMilliseconds: 5_000) {
             switch response {
             case .success(let part):
                 // A deposed leader may list the same changes as its successor.
@@ -38,7 +38,7 @@ import UserText
             }
         }
         result.more = result.more || seen.count > limit
-        result.changes = Array(Self.merged(lists).prefix(limit))
+        result.changes = Array(Self.mergeByWriteTime(lists).prefix(limit))
         if result.changes.isEmpty, result.unknown.isEmpty {
             try await self.checkFilter(table: request.table, destination: request.destination)
         }
@@ -50,7 +50,7 @@ import UserText
         var destinations = self.cluster.regionNames + ["stream"]
         guard table != nil || destination.map(destinations.contains) == false else { return }
         let request = NodeAPI.PartitionsRequest { $0.table = table }
-        let reports = await self.processes.poll(NodeAPI.partitions, request).compactMap { $0 }
+        let reports = await self.processes.pollNodes(NodeAPI.partitions, request: request).compactMap { $0 }
         guard !reports.isEmpty else { return }
         let tables = reports.flatMap(\.tables)
         if let table, tables.isEmpty {
@@ -62,12 +62,12 @@ import UserText
         throw APIError(
             404,
             "there is no destination \(Escape.terminal(destination))",
-            hint: Suggestion.nearest(to: destination, among: destinations)
+            hint: SpellingSuggestion.nearest(to: destination, among: destinations)
                 .map { "Did you mean \($0)?" } ?? "Use a region, a global index, or stream."
         )
     }
 
-    public func deliver(_ request: DeliverRequest) async throws(APIError) -> DeliveredChanges {
+    public func deliverChanges(_ request: DeliverRequest) async throws(APIError) -> DeliveredChanges {
         guard [!request.ids.isEmpty, request.next, request.all].count(where: { $0 }) == 1 else {
             throw APIError(
                 400,
@@ -80,18 +80,18 @@ import UserText
             ($0.table, $0.source) = (request.table, request.source)
             ($0.destination, $0.limit) = (request.destination, 1)
         }
-        if request.next { return try await self.deliver(ids: [self.oldest(filter).id]) }
+        if request.next { return try await self.deliverChanges(ids: [self.findOldestChange(matching: filter).id]) }
         guard [filter.table, filter.source, filter.destination] == [nil, nil, nil] else {
             throw APIError(400, "--table, --from and --to apply only to --next and --all")
         }
         guard request.ids.count <= Self.changesMax else {
             throw APIError(400, "a delivery takes at most \(Self.changesMax) IDs")
         }
-        return try await self.deliver(ids: request.ids)
+        return try await self.deliverChanges(ids: request.ids)
     }
 
-    private func oldest(_ filter: PendingRequest) async throws(APIError) -> PendingChange {
-        let pending = try await self.list(filter)
+    private func findOldestChange(matching filter: PendingRequest) async throws(APIError) -> PendingChange {
+        let pending = try await self.listChanges(filter)
         if let change = pending.changes.first { return change }
         guard let reason = pending.unknown.first else {
             throw APIError(
@@ -104,12 +104,12 @@ import UserText
     }
 
     /// Delivers one change after the other, because different nodes may hold them.
-    private func deliver(ids: [String]) async throws(APIError) -> DeliveredChanges {
+    private func deliverChanges(ids: [String]) async throws(APIError) -> DeliveredChanges {
         var result = DeliveredChanges()
         // An index applies a whole log entry, so one ID can deliver others of the list.
         var done: Set<String> = []
         for id in ids where !done.contains(id) {
-            let (part, errors) = await self.send(
+            let (part, errors) = await self.sendDeliveryRequest(
                 .init { $0.ids = [id] },
                 to: self.processes.members
             )
@@ -117,7 +117,7 @@ import UserText
                 let name = Escape.terminal(id)
                 // A node that lacks the change reports no error, so any error may explain it.
                 var error =
-                    errors.first.map { Self.failure("cannot deliver \(name)", $0) }
+                    errors.first.map { Self.wrapNodeError("cannot deliver \(name)", cause: $0) }
                     ?? APIError(
                         404,
                         "no change \(name) is pending: it has been delivered, or the ID is wrong",
@@ -125,7 +125,7 @@ import UserText
                     )
                 if result.count > 0 {
                     error.message +=
-                        "; delivered before it: \(DisplayFormat.count(result.count, "change"))"
+                        "; delivered before it: \(DisplayFormat.pluralize(result.count, "change"))"
                 }
                 error.details = JSONValue(encoding: result)
                 throw error
@@ -138,13 +138,13 @@ import UserText
     }
 
     private func deliverAll(_ request: DeliverRequest) async throws(APIError) -> DeliveredChanges {
-        let (result, errors) = await self.send(request, to: try self.nodes(in: request.source))
+        let (result, errors) = await self.sendDeliveryRequest(request, to: try self.nodes(in: request.source))
         if result.count == 0, errors.isEmpty {
             try await self.checkFilter(table: request.table, destination: request.destination)
         }
         guard let first = errors.first else { return result }
-        let count = DisplayFormat.count(result.count, "change")
-        var error = Self.failure("delivered \(count), but more may be pending", first)
+        let count = DisplayFormat.pluralize(result.count, "change")
+        var error = Self.wrapNodeError("delivered \(count), but more may be pending", cause: first)
         error.details = JSONValue(encoding: result)
         throw error
     }
@@ -155,7 +155,7 @@ import UserText
 
     private static let advice = "Check the nodes: atoll status"
 
-    private static func failure(_ text: String, _ cause: NodeError) -> APIError {
+    private static func wrapNodeError(_ text: String, cause: NodeError) -> APIError {
         APIError(
             cause.error.status,
             "\(text): \(cause.node): \(cause.error.message)",
@@ -167,7 +167,7 @@ import UserText
     ///
     /// A replicated write can have an older timestamp than the log entry before it, but an index
     /// or a stream must receive it after that entry.
-    static func merged(_ lists: [[PendingChange]]) -> [PendingChange] {
+    static func mergeByWriteTime(_ lists: [[PendingChange]]) -> [PendingChange] {
         let timed = lists.flatMap { list in
             var time: UInt64 = 0
             return list.map { change in
@@ -180,18 +180,18 @@ import UserText
     }
 
     private func nodes(in region: String?) throws(APIError) -> [NodeProcess] {
-        if let region { try self.cluster.check(regions: [region]) }
+        if let region { try self.cluster.validateRegions([region]) }
         return self.processes.members.filter { region == nil || $0.region == region }
     }
 
     /// Sends a delivery to nodes; the errors of running nodes come first.
-    private func send(_ request: DeliverRequest, to nodes: [NodeProcess]) async
+    private func sendDeliveryRequest(_ request: DeliverRequest, to nodes: [NodeProcess]) async
         -> (DeliveredChanges, [NodeError])
     {
         var (result, errors) = (DeliveredChanges(), [NodeError]())
         var lists: [[PendingChange]] = []
         let timeout: UInt64 = request.all ? 60_000 : 15_000
-        for (node, response) in await self.call(NodeAPI.deliver, request, on: nodes, timeoutMilliseconds: timeout) {
+        for (node, response) in await self.callNodes(NodeAPI.deliver, request: request, on: nodes, timeoutMilliseconds: timeout) {
             switch response {
             case .success(let part):
                 result.count += part.count
@@ -199,25 +199,25 @@ import UserText
             case .failure(let error): errors.append((node, error))
             }
         }
-        result.delivered = Array(Self.merged(lists).prefix(Self.changesShown))
+        result.delivered = Array(Self.mergeByWriteTime(lists).prefix(Self.changesShown))
         return (result, errors)
     }
 
     /// Calls a route on nodes at once; those that do not run come last, each with an error.
-    private func call<Request, Response>(
+    private func callNodes<Request, Response>(
         _ route: Route<Request, Response>,
-        _ request: Request,
+        request: Request,
         on nodes: [NodeProcess],
         timeoutMilliseconds: UInt64
     ) async -> [(node: String, response: Result<Response, APIError>)] {
         let (running, down) = (nodes.filter(\.shouldRespond), nodes.filter { !$0.shouldRespond })
         let results = await self.cluster.http.sendAll(
             running.map {
-                route.request(request, port: $0.port, timeoutMilliseconds: timeoutMilliseconds)
+                route.makeRequest(request, port: $0.port, timeoutMilliseconds: timeoutMilliseconds)
             }
         )
         let responses = results.map { result -> Result<Response, APIError> in
-            if let response = route.response(result) { return .success(response) }
+            if let response = route.decodeResponse(result) { return .success(response) }
             switch result {
             case .failure(let failure): return .failure(APIError(503, failure.description))
             case .success(let reply) where reply.status == 404:

@@ -52,7 +52,7 @@ public import FaultModel
     /// The request, which is resolved again whenever the cluster's members may have changed.
     public let request: FaultRequest
     public let schedule: FaultSchedule
-    let preparation: FaultPreparation
+    let preparation: PreFaultState
     /// The actual start of the first occurrence, from which all later times count.
     public let origin: UInt64
     public let first: FaultOccurrence
@@ -60,16 +60,16 @@ public import FaultModel
     public var fault: Fault
     /// The node that the target `leader` stands for in the latest occurrence, and in the next.
     var leader: (current: Int?, next: Int?)
-    var tally = HitTally()
+    var hitCounter = FaultHitAggregator()
     /// The scheduled timers for the next start or end.
-    var tickets: [OrderedTimerQueue.Ticket] = []
+    var timerIDs: [OrderedTimerQueue.TimerID] = []
     /// Occurrences that were skipped because the supervisor did not run in time.
     var skipped = 0
     /// The measurements that verify the start, or nil until its probes have finished.
-    public var proof: [Measurement]?
+    public var startMeasurements: [Measurement]?
     /// The probes of the heal, until they have run.
-    var healProbes: [Probe] = []
-    public var healProof: [Measurement] = []
+    var healProbes: [FaultEffectProbe] = []
+    public var healMeasurements: [Measurement] = []
     /// Why the latest attempt to heal the fault failed.
     public var problem: String?
     /// Whether any attempt to heal the fault has failed.
@@ -88,7 +88,7 @@ public import FaultModel
         _ fault: Fault,
         _ request: FaultRequest,
         _ schedule: FaultSchedule,
-        _ preparation: FaultPreparation,
+        _ preparation: PreFaultState,
         plannedStart: UInt64,
         origin: UInt64,
         now: UInt64
@@ -108,9 +108,9 @@ public import FaultModel
     public var name: String { "f\(self.id)" }
 
     /// Whether this is the name of the fault, or of one of its occurrences.
-    func isNamed(_ name: String) -> Bool { Self.isName(name, of: self.id) }
+    func matchesName(_ name: String) -> Bool { Self.isFaultName(name, forID: self.id) }
 
-    static func isName(_ name: String, of id: Int) -> Bool {
+    static func isFaultName(_ name: String, forID id: Int) -> Bool {
         name == "f\(id)" || name.hasPrefix("f\(id).")
     }
 
@@ -123,19 +123,19 @@ public import FaultModel
         return FaultStatus {
             ($0.id, $0.kind) = (self.name, self.request.kind.rawValue)
             ($0.title, $0.wipes) = (self.fault.title, self.fault.wipes)
-            $0.ageMs = Self.milliseconds(from: self.first.startedAt, to: now)
-            $0.remainingMs = end.map { Self.milliseconds(from: now, to: $0) }
-            ($0.measuring, $0.healing) = (self.proof == nil, self.ending != nil && self.end == nil)
-            ($0.measurements, $0.problem) = (self.proof ?? [], self.problem)
+            $0.ageMs = Self.elapsedMilliseconds(from: self.first.startedAt, to: now)
+            $0.remainingMs = end.map { Self.elapsedMilliseconds(from: now, to: $0) }
+            ($0.measuring, $0.healing) = (self.startMeasurements == nil, self.ending != nil && self.end == nil)
+            ($0.measurements, $0.problem) = (self.startMeasurements ?? [], self.problem)
             $0.active = latest.endedAt == nil
-            $0.activeMs = Self.milliseconds(from: latest.startedAt, to: latest.endedAt ?? now)
+            $0.activeMs = Self.elapsedMilliseconds(from: latest.startedAt, to: latest.endedAt ?? now)
             $0.startDelayMs = latest.appliedAt.map {
-                Self.milliseconds(from: latest.plannedStart, to: $0)
+                Self.elapsedMilliseconds(from: latest.plannedStart, to: $0)
             }
             $0.everyMs = self.schedule.repeats ? self.schedule.period / 1_000_000 : nil
             ($0.occurrence, $0.count) = (latest.number, self.schedule.count)
             guard let rule = self.fault.rule else { return }
-            $0.requests = self.tally.report(hasEnded: self.end != nil)
+            $0.requests = self.hitCounter.totalHits(hasEnded: self.end != nil)
             $0.requests?.seed = rule.selector.seed
         }
     }
@@ -143,11 +143,11 @@ public import FaultModel
     /// The status with the measurements of the heal.
     func healedStatus(now: UInt64) -> FaultStatus {
         var status = self.status(now: now)
-        status.measurements = self.healProof
+        status.measurements = self.healMeasurements
         return status
     }
 
-    private static func milliseconds(from start: UInt64, to end: UInt64) -> UInt64 {
+    private static func elapsedMilliseconds(from start: UInt64, to end: UInt64) -> UInt64 {
         (end - min(end, start)) / 1_000_000
     }
 }

@@ -12,14 +12,14 @@ public import Topology
 ///
 /// 1. A timer action changes the plan and signals processes, without waiting for anything.
 /// 2. A task sends the new settings, and records when the last process confirmed them.
-/// 3. The ``Prober`` verifies the effect.
+/// 3. The ``FaultProbeRunner`` verifies the effect.
 ///
 /// Step 1 never waits for step 2 or 3 of any fault. A fault is listed from its first start until
 /// its last end is confirmed. An unconfirmed end is retried.
 @MainLoop public final class FaultScheduler {
     public private(set) var plan: FaultPlan
-    public let prober: Prober
-    private unowned let host: any FaultHost
+    public let prober: FaultProbeRunner
+    private unowned let host: any FaultExecutor
     private let loop: EventLoop
     private let timers: OrderedTimerQueue
     /// Held from the check of a disk wipe until the disks are erased.
@@ -37,16 +37,16 @@ public import Topology
     /// How long before a planned start its counters are collected and its leader is looked up.
     private static let collectionLead: Nanoseconds = .milliseconds(100)
     private static let retryMillisecondsMax: UInt64 = 1_000
-    /// The ID under which the plan holds ``holdReplication(of:)``.
+    /// The ID under which the plan stores the pause of ``pauseReplication(of:)``.
     private static let holdID = 0
 
-    init(_ plan: FaultPlan, host: any FaultHost, wipeLock: AsyncMutex, on loop: EventLoop) {
+    init(_ plan: FaultPlan, host: any FaultExecutor, wipeLock: AsyncMutex, on loop: EventLoop) {
         self.plan = plan
         self.host = host
         self.wipeLock = wipeLock
         self.loop = loop
         self.timers = OrderedTimerQueue(on: loop)
-        self.prober = Prober(host)
+        self.prober = FaultProbeRunner(host)
     }
 
     /// The listed faults, the oldest first.
@@ -54,14 +54,14 @@ public import Topology
 
     /// Finds a fault to heal by its name, or by that of any of its occurrences.
     public func fault(named name: String) -> ActiveFault? {
-        (self.faults + self.recent).first { $0.isNamed(name) }
+        (self.faults + self.recent).first { $0.matchesName(name) }
     }
 
     // MARK: Injecting
 
     /// Starts a fault now or at the request's `atNs`, and returns when its probes have finished.
     ///
-    /// It rolls back a fault that does not take effect. Nothing happens if `isWanted` returns false
+    /// It rolls back a fault that does not take effect. Nothing happens if `isRequested` returns false
     /// at the start.
     public func inject(
         _ request: FaultRequest,
@@ -69,7 +69,7 @@ public import Topology
     ) async throws(FaultError) -> ActiveFault {
         var request = request
         request.spec = request.spec.seeded(with: .random(in: 1..<1_000_000_000))
-        let (active, probes) = try await self.startFirst(request, isWanted)
+        let (active, probes) = try await self.startFirstOccurrence(of: request, isWanted: isWanted)
         let first = active.first
         if first.failure == nil, !active.fault.hasDuration { await first.recovered.wait() }
         do throws(FaultError) {
@@ -77,10 +77,10 @@ public import Topology
                 throw failure
             }
             let limit = active.fault.hasDuration ? first.lifted : nil
-            let measurements = await self.prober.measure(probes, of: active.id, until: limit)
-            active.proof = try measurements.requireAllPassed() + active.preparation.losses
+            let measurements = await self.prober.runProbes(probes, of: active.id, until: limit)
+            active.startMeasurements = try measurements.requireAllPassed() + active.preparation.losses
         } catch {
-            active.proof = error.measurements
+            active.startMeasurements = error.measurements
             throw await self.rollBack(active, after: error)
         }
         await first.startRecorded.wait()
@@ -91,22 +91,22 @@ public import Topology
     }
 
     /// Returns once the first start is complete, with the probes that verify it.
-    private func startFirst(
-        _ request: FaultRequest,
-        _ isWanted: @escaping @MainLoop () -> Bool
-    ) async throws(FaultError) -> (ActiveFault, [Probe]) {
+    private func startFirstOccurrence(
+        of request: FaultRequest,
+        isWanted: @escaping @MainLoop () -> Bool
+    ) async throws(FaultError) -> (ActiveFault, [FaultEffectProbe]) {
         var leader: Int?
         if let wanted = request.spec.leader, request.spec.targets.contains(FaultSpec.Leader.target)
         {
-            leader = try await self.host.node(for: wanted)
+            leader = try await self.host.findLeaderNode(for: wanted)
         }
-        let fault = try self.resolve(request, leader: leader)
+        let fault = try self.resolveTargets(of: request, leader: leader)
         let schedule = try FaultSchedule(request.timing, of: fault, in: self.host.targets.topology)
-        let planned = try self.plannedStart(request.timing.atNs)
+        let planned = try self.validateStartTime(request.timing.atNs)
         if fault.wipes { await self.wipeLock.lock() }
         defer { if fault.wipes { self.wipeLock.unlock() } }
-        if planned == nil { try self.host.check(fault) }
-        var preparation = try await self.host.prepare(fault)
+        if planned == nil { try self.host.checkPreconditions(of: fault) }
+        var preparation = try await self.host.prepareInjection(of: fault)
         preparation.leader = leader
         if let planned {
             self.collectCounters(before: fault, at: planned)
@@ -115,13 +115,13 @@ public import Topology
         }
         // A fault that starts late keeps its length.
         let origin = max(planned ?? 0, self.loop.now)
-        let result: Result<(ActiveFault, [Probe]), FaultError> = await withCheckedContinuation {
+        let result: Result<(ActiveFault, [FaultEffectProbe]), FaultError> = await withCheckedContinuation {
             continuation in
-            self.timers.add(at: origin) { [preparation] in
+            self.timers.schedule(at: origin) { [preparation] in
                 do throws(FaultError) {
                     guard isWanted() else { throw FaultError("the request was cancelled") }
                     let times = (planned ?? origin, origin)
-                    let active = try self.register(request, schedule: schedule, preparation: preparation, times: times)
+                    let active = try self.registerFault(request, schedule: schedule, preparation: preparation, times: times)
                     continuation.resume(returning: .success((active, self.startOccurrence(of: active))))
                 } catch {
                     continuation.resume(returning: .failure(error))
@@ -134,7 +134,7 @@ public import Topology
     }
 
     /// Resolves a request against the cluster's current members.
-    private func resolve(_ request: FaultRequest, leader: Int?) throws(FaultError) -> Fault {
+    private func resolveTargets(of request: FaultRequest, leader: Int?) throws(FaultError) -> Fault {
         var targets = self.host.targets
         targets.leader = leader
         if let leader, targets.topology.nodes[leader].isGone {
@@ -143,7 +143,7 @@ public import Topology
         return try Fault(request.spec, targets)
     }
 
-    private func plannedStart(_ time: UInt64) throws(FaultError) -> UInt64? {
+    private func validateStartTime(_ time: UInt64) throws(FaultError) -> UInt64? {
         guard time <= self.loop.now + Self.leadMax else {
             throw FaultError(
                 "\"atNs\" is more than \(DisplayFormat.duration(Self.leadMax)) ahead",
@@ -154,16 +154,16 @@ public import Topology
     }
 
     @discardableResult
-    private func collectCounters(before fault: Fault, at start: UInt64) -> OrderedTimerQueue.Ticket {
-        self.timers.add(at: start - min(start, Self.collectionLead)) {
-            MainLoop.start { await self.host.collectCounters(before: fault) }
+    private func collectCounters(before fault: Fault, at start: UInt64) -> OrderedTimerQueue.TimerID {
+        self.timers.schedule(at: start - min(start, Self.collectionLead)) {
+            MainLoop.startTask { await self.host.collectCounters(before: fault) }
         }
     }
 
-    private func register(
+    private func registerFault(
         _ request: FaultRequest,
         schedule: FaultSchedule,
-        preparation: FaultPreparation,
+        preparation: PreFaultState,
         times: (planned: UInt64, origin: UInt64)
     ) throws(FaultError) -> ActiveFault {
         guard !self.host.isStopping else { throw FaultError("the cluster is stopping") }
@@ -174,8 +174,8 @@ public import Topology
             )
         }
         // Nodes may have joined or left since the request arrived.
-        let fault = try self.resolve(request, leader: preparation.leader)
-        try self.host.check(fault)
+        let fault = try self.resolveTargets(of: request, leader: preparation.leader)
+        try self.host.checkPreconditions(of: fault)
         var untimed = request
         untimed.timing.atNs = 0
         self.lastID += 1
@@ -194,7 +194,7 @@ public import Topology
     }
 
     private func rollBack(_ active: ActiveFault, after error: FaultError) async -> FaultError {
-        _ = await self.heal([active], as: .withoutEffect)
+        _ = await self.healFaults([active], as: .withoutEffect)
         var result = error
         guard active.isListed else { return result }
         if let problem = active.problem {
@@ -209,41 +209,41 @@ public import Topology
 
     /// Puts the fault's latest occurrence into the plan; the first one returns probes.
     @discardableResult
-    private func startOccurrence(of active: ActiveFault) -> [Probe] {
+    private func startOccurrence(of active: ActiveFault) -> [FaultEffectProbe] {
         let (fault, occurrence) = (active.fault, active.occurrence)
         // The previous occurrence may still hold an endpoint while its nodes recover.
         self.plan.remove(fault: active.id)
         let former = self.plan
         fault.addEffects(active.id, as: occurrence.name, into: &self.plan)
         fault.addProcessAndEndpointEffects(active.id, into: &self.plan)
-        let change = self.planChange(of: active, from: former)
-        let probes = occurrence.number == 1 ? self.host.probes(of: fault, change) : []
+        let change = self.makePlanChange(of: active, from: former)
+        let probes = occurrence.number == 1 ? self.host.makeProbes(for: fault, change: change) : []
         var scope = self.plan.scope(of: active.id)
         if fault.wipes { scope.wiped = fault.nodes }
         self.host.signalProcesses(scope)
         self.host.updateTimeline(occurrence, of: active)
         if let end = occurrence.plannedEnd {
-            active.tickets = [self.timers.add(at: end) { self.expire(active) }]
+            active.timerIDs = [self.timers.schedule(at: end) { self.expireOccurrence(of: active) }]
         }
-        self.prober.beginWork(of: active.id)
-        MainLoop.start { [scope] in await self.confirmStart(of: active, occurrence, scope) }
+        self.prober.markFaultBusy(active.id)
+        MainLoop.startTask { [scope] in await self.confirmStart(of: active, occurrence: occurrence, scope: scope) }
         // A restart releases nodes from other faults.
         if !fault.hasDuration {
-            self.finish(self.emptied.filter { !$0.schedule.repeats }, as: .restarted)
+            self.endFaults(self.faultsWithoutTargets.filter { !$0.schedule.repeats }, as: .restarted)
         }
         return probes
     }
 
     private func confirmStart(
         of active: ActiveFault,
-        _ occurrence: FaultOccurrence,
-        _ scope: FaultScope
+        occurrence: FaultOccurrence,
+        scope: FaultScope
     ) async {
-        let problems = await self.host.sendPlan(scope)
+        let problems = await self.host.sendFaultPlan(scope)
         occurrence.appliedAt = self.loop.now
         var failure: FaultError?
         do throws(FaultError) {
-            try await self.host.finishKills(scope)
+            try await self.host.awaitExitsAndWipeDisks(scope)
             guard problems.isEmpty else { throw FaultError(problems.joined(separator: "; ")) }
         } catch {
             failure = error
@@ -252,54 +252,54 @@ public import Topology
         // Only the first occurrence is rolled back. A later one may have had part of its effect.
         occurrence.isRecorded = failure == nil || occurrence.number > 1
         occurrence.applied.open()
-        self.prober.endWork(of: active.id)
+        self.prober.unmarkFaultBusy(active.id)
         defer { occurrence.startRecorded.open() }
         guard occurrence.isRecorded else { return }
-        if !active.fault.hasDuration { self.expire(active) }
-        await self.host.record(.started(occurrence), of: active)
+        if !active.fault.hasDuration { self.expireOccurrence(of: active) }
+        await self.host.recordEvent(.started(occurrence), of: active)
         if let failure, occurrence.number > 1 {
             let text = "\(occurrence.name) did not take full effect: \(failure.message)"
-            await self.host.record(.failed(text), of: active)
+            await self.host.recordEvent(.failed(text), of: active)
         }
     }
 
     /// Ends the latest occurrence on schedule, and plans the next one.
-    private func expire(_ active: ActiveFault) {
+    private func expireOccurrence(of active: ActiveFault) {
         guard active.ending == nil, !self.host.isStopping else { return }
         guard let next = self.nextOccurrence(of: active) else {
-            return self.finish([active], as: .byItself)
+            return self.endFaults([active], as: .byItself)
         }
         self.removeFromPlan([active])
-        let due = active.origin + active.schedule.start(of: next)
-        active.tickets = [
+        let due = active.origin + active.schedule.startOffset(ofOccurrence: next)
+        active.timerIDs = [
             self.collectCounters(before: active.fault, at: due),
-            self.timers.add(at: due) { self.startNext(of: active) },
+            self.timers.schedule(at: due) { self.startNextOccurrence(of: active) },
         ]
         guard let wanted = active.request.spec.leader else { return }
         // A lookup that fails or is late leaves the earlier leader as the target.
-        let lookup = self.timers.add(at: due - min(due, Self.collectionLead)) {
-            MainLoop.start {
-                if let node = try? await self.host.node(for: wanted) { active.leader.next = node }
+        let lookup = self.timers.schedule(at: due - min(due, Self.collectionLead)) {
+            MainLoop.startTask {
+                if let node = try? await self.host.findLeaderNode(for: wanted) { active.leader.next = node }
             }
         }
-        active.tickets.append(lookup)
+        active.timerIDs.append(lookup)
     }
 
     private func nextOccurrence(of active: ActiveFault) -> Int? {
         let elapsed = self.loop.now - active.origin
-        return active.schedule.occurrence(after: active.occurrence.number, elapsed: elapsed)
+        return active.schedule.nextOccurrence(after: active.occurrence.number, elapsed: elapsed)
     }
 
-    private func startNext(of active: ActiveFault) {
+    private func startNextOccurrence(of active: ActiveFault) {
         guard !self.host.isStopping else { return }
         guard let number = self.nextOccurrence(of: active) else {
-            return self.finish([active], as: .byItself)
+            return self.endFaults([active], as: .byItself)
         }
         active.leader.current = active.leader.next
-        guard let fault = try? self.resolve(active.request, leader: active.leader.current) else {
-            return self.finish([active], as: .removed)
+        guard let fault = try? self.resolveTargets(of: active.request, leader: active.leader.current) else {
+            return self.endFaults([active], as: .removed)
         }
-        let due = active.origin + active.schedule.start(of: number)
+        let due = active.origin + active.schedule.startOffset(ofOccurrence: number)
         let end = fault.hasDuration ? due + active.schedule.duration : nil
         active.fault = fault
         active.problem = nil
@@ -314,9 +314,9 @@ public import Topology
         self.startOccurrence(of: active)
     }
 
-    private func planChange(of active: ActiveFault, from former: FaultPlan) -> PlanChange {
+    private func makePlanChange(of active: ActiveFault, from former: FaultPlan) -> FaultPlanChange {
         let occurrence = active.occurrence
-        return PlanChange(
+        return FaultPlanChange(
             fault: active.id,
             former: former,
             at: self.loop.now,
@@ -332,27 +332,27 @@ public import Topology
     /// It returns when each heal is verified, or an attempt has failed and is being retried.
     ///
     /// - Returns: the listed faults among them, the latest first.
-    public func heal(_ faults: [ActiveFault]? = nil, as end: FaultStatus.End = .healed) async
+    public func healFaults(_ faults: [ActiveFault]? = nil, as end: FaultStatus.End = .healed) async
         -> [ActiveFault]
     {
         guard !self.host.isStopping else { return [] }
         let faults = faults ?? self.running
         let attempts = faults.map(\.healAttempt)
         // A single restart ends by itself, unless its start has failed.
-        self.finish(faults.filter { $0.isListed || end == .withoutEffect }, as: end)
+        self.endFaults(faults.filter { $0.isListed || end == .withoutEffect }, as: end)
         for attempt in attempts { await attempt.wait() }
         return faults.filter(\.isListed).reversed()
     }
 
     /// Ends faults permanently, unless they are already ending.
-    private func finish(_ faults: [ActiveFault], as end: FaultStatus.End) {
+    private func endFaults(_ faults: [ActiveFault], as end: FaultStatus.End) {
         let faults = faults.filter { $0.ending == nil }
         for active in faults {
             active.ending = end
-            for ticket in active.tickets { self.timers.cancel(ticket) }
+            for ticket in active.timerIDs { self.timers.cancel(ticket) }
         }
         self.removeFromPlan(faults.filter { $0.occurrence.liftedAt == nil })
-        for active in faults { MainLoop.start { await self.unlist(active) } }
+        for active in faults { MainLoop.startTask { await self.removeAndVerifyHeal(of: active) } }
     }
 
     /// Takes the latest occurrences of these faults out of the plan.
@@ -362,27 +362,27 @@ public import Topology
         for active in faults {
             active.occurrence.liftedAt = self.loop.now
             guard active.fault.hasDuration, [.healed, .byItself].contains(active.ending) else { continue }
-            let change = self.planChange(of: active, from: former)
-            active.healProbes = self.host.probes(of: active.fault, change)
+            let change = self.makePlanChange(of: active, from: former)
+            active.healProbes = self.host.makeProbes(for: active.fault, change: change)
         }
         for active in faults {
             let (occurrence, scope) = (active.occurrence, former.scope(of: active.id))
             self.host.signalProcesses(scope)
             occurrence.lifted.open()
             self.host.updateTimeline(occurrence, of: active)
-            self.prober.beginWork(of: active.id)
-            MainLoop.start { await self.confirmEnd(of: active, occurrence, scope) }
+            self.prober.markFaultBusy(active.id)
+            MainLoop.startTask { await self.confirmEnd(of: active, occurrence: occurrence, scope: scope) }
         }
     }
 
     private func confirmEnd(
         of active: ActiveFault,
-        _ occurrence: FaultOccurrence,
-        _ scope: FaultScope
+        occurrence: FaultOccurrence,
+        scope: FaultScope
     ) async {
         var lifted = scope
         if scope.hasProcesses { lifted.endpoints = [] }
-        await self.deliverEnd(lifted, of: active, occurrence)
+        await self.sendHealUntilConfirmed(to: lifted, of: active, occurrence: occurrence)
         await occurrence.applied.wait()
         if active.fault.hasDuration { occurrence.endedAt = self.loop.now }
         do throws(FaultError) {
@@ -395,26 +395,26 @@ public import Topology
         }
         if scope.hasProcesses, active.occurrence === occurrence {
             self.plan.remove(fault: active.id)
-            await self.deliverEnd(FaultScope(endpoints: scope.endpoints), of: active, occurrence)
+            await self.sendHealUntilConfirmed(to: FaultScope(endpoints: scope.endpoints), of: active, occurrence: occurrence)
         }
         occurrence.endedAt = occurrence.endedAt ?? self.loop.now
         await occurrence.startRecorded.wait()
-        if occurrence.isRecorded { await self.host.record(.ended(occurrence), of: active) }
+        if occurrence.isRecorded { await self.host.recordEvent(.ended(occurrence), of: active) }
         occurrence.recovered.open()
         self.host.updateTimeline(occurrence, of: active)
-        self.prober.endWork(of: active.id)
+        self.prober.unmarkFaultBusy(active.id)
     }
 
     /// Sends the end of an occurrence until it is confirmed, or the next occurrence has started.
-    private func deliverEnd(
-        _ scope: FaultScope,
+    private func sendHealUntilConfirmed(
+        to scope: FaultScope,
         of active: ActiveFault,
-        _ occurrence: FaultOccurrence
+        occurrence: FaultOccurrence
     ) async {
         let earlier = active.problem
         var pause: UInt64 = 50
         while active.occurrence === occurrence, !self.host.isStopping {
-            let problems = await self.host.sendPlan(scope)
+            let problems = await self.host.sendFaultPlan(scope)
             guard active.occurrence === occurrence else { return }
             guard !problems.isEmpty else { return active.problem = earlier }
             let problem = problems.joined(separator: "; ")
@@ -425,7 +425,7 @@ public import Topology
             active.hasFailedHeal = true
             if isNewProblem {
                 let text = "healing \(occurrence.name) failed and is being retried: \(problem)"
-                await self.host.record(.failed(text), of: active)
+                await self.host.recordEvent(.failed(text), of: active)
             }
             await self.loop.sleep(milliseconds: pause)
             pause = min(2 * pause, Self.retryMillisecondsMax)
@@ -433,7 +433,7 @@ public import Topology
     }
 
     /// Stops listing a fault once its last end is confirmed, and then verifies the heal.
-    private func unlist(_ active: ActiveFault) async {
+    private func removeAndVerifyHeal(of active: ActiveFault) async {
         let (occurrence, probes) = (active.occurrence, active.healProbes)
         active.healProbes = []
         await occurrence.recovered.wait()
@@ -443,16 +443,16 @@ public import Topology
         if active.isListed { self.recent = self.recent.suffix(Self.recentMax - 1) + [active] }
         defer { active.healAttempt.open() }
         guard !self.host.isStopping else { return }
-        await self.host.record(.finished, of: active)
+        await self.host.recordEvent(.finished, of: active)
         if active.problem == nil {
-            active.healProof = await self.prober.measure(probes, of: active.id)
-            if !active.healProof.allSatisfy(\.ok) {
+            active.healMeasurements = await self.prober.runProbes(probes, of: active.id)
+            if !active.healMeasurements.allSatisfy(\.ok) {
                 active.problem = "some measurements do not show the expected state"
             }
             self.host.updateTimeline(occurrence, of: active)
         }
         if let problem = active.problem, !self.host.isStopping {
-            await self.host.record(.failed("\(active.name) has ended, but \(problem)"), of: active)
+            await self.host.recordEvent(.failed("\(active.name) has ended, but \(problem)"), of: active)
         } else if !active.hasFailedHeal {
             self.recent.removeAll { $0 === active }
         }
@@ -461,7 +461,7 @@ public import Topology
     // MARK: Membership changes
 
     /// The faults whose occurrence has nothing left in the plan.
-    private var emptied: [ActiveFault] {
+    private var faultsWithoutTargets: [ActiveFault] {
         self.running.filter { $0.occurrence.liftedAt == nil && !self.plan.contains(fault: $0.id) }
     }
 
@@ -473,24 +473,24 @@ public import Topology
         self.plan = former.rebased(on: topology)
         for active in self.running
         where active.occurrence.liftedAt == nil && former.contains(fault: active.id) {
-            guard let fault = try? self.resolve(active.request, leader: active.leader.current)
+            guard let fault = try? self.resolveTargets(of: active.request, leader: active.leader.current)
             else {
                 continue
             }
             active.fault = fault
             fault.addEffects(active.id, as: active.occurrence.name, into: &self.plan)
         }
-        self.finish(self.emptied.filter { former.contains(fault: $0.id) }, as: .removed)
+        self.endFaults(self.faultsWithoutTargets.filter { former.contains(fault: $0.id) }, as: .removed)
     }
 
     /// Releases a DAX node that has left the cluster from all faults.
     public func remove(daxNode name: String) {
         let emptied = self.plan.dax.removeNode(name)
-        self.finish(self.running.filter { emptied.contains($0.id) }, as: .removed)
+        self.endFaults(self.running.filter { emptied.contains($0.id) }, as: .removed)
     }
 
     /// Pauses replication in the plan without a listed fault; an empty set ends that pause.
-    public func holdReplication(of pairs: Set<RegionPair>) {
+    public func pauseReplication(of pairs: Set<RegionPair>) {
         self.plan.remove(fault: Self.holdID)
         if !pairs.isEmpty { self.plan.add(fault: Self.holdID, pausing: pairs) }
     }

@@ -5,11 +5,11 @@ import EventLoop
 ///
 /// Separate timers would not keep that order, because each is rounded to a millisecond.
 @MainLoop final class OrderedTimerQueue {
-    typealias Ticket = Int
+    typealias TimerID = Int
 
     private let loop: EventLoop
     /// The pending actions, sorted by time.
-    private var entries: [(due: UInt64, ticket: Ticket, action: @MainLoop () -> Void)] = []
+    private var entries: [(due: UInt64, ticket: TimerID, action: @MainLoop () -> Void)] = []
     private var lastTicket = 0
     private var timer: LoopTimer?
 
@@ -17,7 +17,7 @@ import EventLoop
 
     /// Adds an action for a time on the loop's clock; a past time means as soon as possible.
     @discardableResult
-    func add(at due: UInt64, _ action: @escaping @MainLoop () -> Void) -> Ticket {
+    func schedule(at due: UInt64, _ action: @escaping @MainLoop () -> Void) -> TimerID {
         self.lastTicket += 1
         let position = self.entries.firstIndex { $0.due > due } ?? self.entries.count
         self.entries.insert((due, self.lastTicket, action), at: position)
@@ -25,12 +25,12 @@ import EventLoop
         return self.lastTicket
     }
 
-    func cancel(_ ticket: Ticket) { self.entries.removeAll { $0.ticket == ticket } }
+    func cancel(_ ticket: TimerID) { self.entries.removeAll { $0.ticket == ticket } }
 
     private func setTimer() {
         self.timer?.cancel()
         self.timer = self.entries.first.map { first in
-            self.loop.timer(afterNanoseconds: first.due - min(first.due, self.loop.now)) {
+            self.loop.startTimer(afterNanoseconds: first.due - min(first.due, self.loop.now)) {
                 self.runDueActions()
             }
         }

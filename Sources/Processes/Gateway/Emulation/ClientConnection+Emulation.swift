@@ -11,18 +11,18 @@ extension ClientConnection {
     private static let textLengthMax = 300
 
     /// Prepares the request for routing; returns true if the emulation has taken it over.
-    func interceptRequest(for emulation: Emulation) -> Bool {
+    func interceptRequest(for emulation: EmulatorCompatibility) -> Bool {
         if self.path.hasPrefix("/moto-api") {
             self.serveMotoAPI()
             return true
         }
         guard emulation.settings.emulator == .moto else { return false }
         if let source = self.operation,
-            let body = AccountTranslation.fromMoto.translated(source.bytes[source.body])
+            let body = AccountTranslation.fromMoto.translateBody(source.bytes[source.body])
         {
             _ = self.replaceBody(with: body)
         }
-        guard let launcher = emulation.regions,
+        guard let launcher = emulation.regionLauncher,
             let region = self.namedRegions.first(where: { name in
                 RegionName.isAWSRegion(name)
                     && (launcher.isStarting(name) || self.gateway.port(of: name) == nil)
@@ -40,31 +40,31 @@ extension ClientConnection {
     }
 
     /// Resends a rejected request or rewrites its response; returns false if neither applies.
-    func interceptResponse(for emulation: Emulation, status: Int, body: ArraySlice<UInt8>) -> Bool {
+    func interceptResponse(for emulation: EmulatorCompatibility, status: Int, body: ArraySlice<UInt8>) -> Bool {
         let error = status == 400 ? try? JSONValue(parsing: Array(body)) : nil
         if error?.errorName == "ValidationException" {
             return self.tolerateValidationError(error?.errorMessage ?? "", for: emulation)
         }
-        for entry in self.repairs { emulation.record(entry) }
+        for entry in self.repairs { emulation.recordToleratedRequest(entry) }
         guard status == 200 else { return false }
         var rewritten: JSONValue?
         if emulation.settings.emulator == .moto {
-            rewritten = AccountTranslation.toMoto.translated(body)
+            rewritten = AccountTranslation.toMoto.translateBody(body)
         } else if emulation.indexDelays != nil, self.operationName.hasSuffix("Table"),
             let response = try? JSONValue(parsing: Array(body))
         {
             let (request, now) = (self.json, self.gateway.loop.now)
-            rewritten = emulation.indexDelays?.apply(to: response, request: request, now: now)
+            rewritten = emulation.indexDelays?.applyTransientStatuses(to: response, request: request, now: now)
         }
         guard let rewritten else { return false }
         self.respond(status: 200, contentType: .amazonJSON, body: rewritten.serialized())
         return true
     }
 
-    private func tolerateValidationError(_ message: String, for emulation: Emulation) -> Bool {
+    private func tolerateValidationError(_ message: String, for emulation: EmulatorCompatibility) -> Bool {
         let (operation, request) = (self.operationName, self.json)
         guard self.repairs.count < Self.repairsMax, !self.isFromDashboard,
-            let (rule, remedy) = ToleranceRule.find(
+            let (rule, remedy) = EmulatorLeniencyRule.findMatch(
                 for: emulation.settings.emulator,
                 operation: operation,
                 request: request,
@@ -84,14 +84,14 @@ extension ClientConnection {
             guard self.replaceBody(with: body) else { return false }
             self.routeRequest()
         case .respond(let body):
-            for entry in self.repairs { emulation.record(entry) }
+            for entry in self.repairs { emulation.recordToleratedRequest(entry) }
             self.respond(status: 200, contentType: .amazonJSON, body: body.serialized())
         }
         return true
     }
 
     private func serveMotoAPI() {
-        func respond(_ status: Int, _ text: String) {
+        func respondWithStatus(_ status: Int, _ text: String) {
             self.respond(
                 status: status,
                 contentType: .json,
@@ -99,26 +99,26 @@ extension ClientConnection {
             )
         }
         // Launchers poll this page to learn that the server is ready.
-        if self.method != .post, self.path.count <= "/moto-api/".count { return respond(200, "ok") }
+        if self.method != .post, self.path.count <= "/moto-api/".count { return respondWithStatus(200, "ok") }
         guard self.method == .post, self.path == Emulator.resetPath else {
-            return respond(404, "Atoll serves only POST \(Emulator.resetPath)")
+            return respondWithStatus(404, "Atoll serves only POST \(Emulator.resetPath)")
         }
-        guard !self.isFromBrowser else { return respond(403, "a web page cannot reset the cluster") }
+        guard !self.isFromBrowser else { return respondWithStatus(403, "a web page cannot reset the cluster") }
         ClusterReset(regionPorts: self.gateway.regions.map(\.port), on: self.gateway.loop) {
-            respond($0 == nil ? 200 : 500, $0.map { "the reset failed: \($0)" } ?? "ok")
+            respondWithStatus($0 == nil ? 200 : 500, $0.map { "the reset failed: \($0)" } ?? "ok")
         }.start()
     }
 
     /// The region of the signature, and those in which the request creates replicas.
     private var namedRegions: [String] {
         let scope = self.portRegion == nil ? self.request?.credentialRegion : nil
-        let updates = self.operationName == "UpdateTable" ? self.json.list("ReplicaUpdates") : []
+        let updates = self.operationName == "UpdateTable" ? self.json.arrayMember("ReplicaUpdates") : []
         return [String(decoding: self.bytes[scope ?? 0..<0], as: UTF8.self)]
             + updates.compactMap { $0["Create"]?["RegionName"]?.string }
     }
 
     private var operationName: String {
-        RequestNames.operation(of: self.bytes[self.request?.operation ?? 0..<0])
+        RequestNameParser.operationName(inTarget: self.bytes[self.request?.operation ?? 0..<0])
     }
 
     private var json: JSONValue {
@@ -130,7 +130,7 @@ extension ClientConnection {
         guard let request = self.request else { return false }
         let framing = ["content-length", "content-encoding", "transfer-encoding", "expect"]
         let lines = self.bytes[request.head].split { $0 == 0x0A || $0 == 0x0D }
-            .filter { !framing.contains(where: $0.isHeader) }
+            .filter { !framing.contains(where: $0.isHeaderLine) }
         let content = body.serialized()
         var bytes = Array(lines.joined(separator: [0x0D, 0x0A]))
         bytes += "\r\nContent-Length: \(content.count)\r\n\r\n".utf8

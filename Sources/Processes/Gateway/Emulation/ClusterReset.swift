@@ -20,11 +20,11 @@ final class ClusterReset {
 
     func start() {
         guard !self.ports.isEmpty else { return self.done(nil) }
-        self.call("ListTables", [:]) { page in
-            if let name = page.list("TableNames").first { return self.delete(table: name) }
-            self.call("ListBackups", [:]) { page in
-                if let arn = page.list("BackupSummaries").first?["BackupArn"] {
-                    return self.call("DeleteBackup", ["BackupArn": arn]) { _ in self.start() }
+        self.callDynamoDB("ListTables", body: [:]) { page in
+            if let name = page.arrayMember("TableNames").first { return self.delete(table: name) }
+            self.callDynamoDB("ListBackups", body: [:]) { page in
+                if let arn = page.arrayMember("BackupSummaries").first?["BackupArn"] {
+                    return self.callDynamoDB("DeleteBackup", body: ["BackupArn": arn]) { _ in self.start() }
                 }
                 self.ports.removeFirst()
                 self.start()
@@ -33,24 +33,24 @@ final class ClusterReset {
     }
 
     private func delete(table name: JSONValue) {
-        self.call("DescribeTable", ["TableName": name]) { response in
+        self.callDynamoDB("DescribeTable", body: ["TableName": name]) { response in
             let table = response["Table"]
             if table?["TableStatus"] == "DELETING" {
-                self.loop.timer(afterNanoseconds: 20_000_000) { self.start() }
+                self.loop.startTimer(afterNanoseconds: 20_000_000) { self.start() }
             } else if table?["DeletionProtectionEnabled"] == true {
                 let update: JSONValue = ["TableName": name, "DeletionProtectionEnabled": false]
-                self.call("UpdateTable", update) { _ in self.start() }
+                self.callDynamoDB("UpdateTable", body: update) { _ in self.start() }
             } else {
-                self.call("DeleteTable", ["TableName": name]) { _ in self.start() }
+                self.callDynamoDB("DeleteTable", body: ["TableName": name]) { _ in self.start() }
             }
         }
     }
 
-    private func call(_ operation: String, _ body: JSONValue, then: @escaping (JSONValue) -> Void) {
+    private func callDynamoDB(_ operation: String, body: JSONValue, then: @escaping (JSONValue) -> Void) {
         guard self.loop.now < self.deadline else { return self.done("it timed out") }
         let bytes = HTTPRequestBuilder.dynamoDB(operation, host: "127.0.0.1")
-            .bytes(body: body.serialized())
-        self.loop.exchange(bytes, port: self.ports[0], timeout: Self.timeout) { result in
+            .serialize(body: body.serialized())
+        self.loop.sendHTTPRequest(bytes, port: self.ports[0], timeout: Self.timeout) { result in
             let response = try? result.get()
             let json = response?.json ?? .null
             // A concurrent reset may have deleted the same resource.

@@ -30,60 +30,60 @@ final class RegionLauncher {
 
     func launch(_ region: String, done: @escaping (_ failure: String?) -> Void) {
         self.waiting.append((region, done))
-        if self.waiting.count == 1 { self.startNext() }
+        if self.waiting.count == 1 { self.startNextRegion() }
     }
 
-    private func startNext() {
+    private func startNextRegion() {
         guard let region = self.waiting.first?.region else { return }
         self.deadline = self.loop.now + Self.timeout
-        self.awaitChange { _ in
+        self.awaitMembershipChange { _ in
             guard let file = self.topology(region) else {
-                return self.finish("the cluster's topology file cannot be read")
+                return self.finishLaunch(failure: "the cluster's topology file cannot be read")
             }
             let spec = ChangeSpec {
                 ($0.kind, $0.path, $0.text, $0.replicas) = ("file", file.path, file.text, false)
             }
-            self.callSupervisor("POST", SupervisorAPI.startChange.encode(spec)) { _ in
-                self.awaitChange { self.finish($0?.state == "failed" ? $0?.failures.first : nil) }
+            self.callSupervisor(method: "POST", request: SupervisorAPI.startChange.encodeRequest(spec)) { _ in
+                self.awaitMembershipChange { self.finishLaunch(failure: $0?.state == "failed" ? $0?.failures.first : nil) }
             }
         }
     }
 
     /// Waits until no membership change is in progress, and passes on the latest one.
-    private func awaitChange(then resume: @escaping (ChangeStatus?) -> Void) {
-        self.callSupervisor("GET", SupervisorAPI.change.encode(ChangeQuery())) { json in
+    private func awaitMembershipChange(then resume: @escaping (ChangeStatus?) -> Void) {
+        self.callSupervisor(method: "GET", request: SupervisorAPI.change.encodeRequest(ChangeQuery())) { json in
             let status: ChangeStatus? = try? json.decoded()
             guard status?.isInProgress == true else { return resume(status) }
-            guard self.loop.now < self.deadline else { return self.finish("it timed out") }
-            self.loop.timer(afterNanoseconds: Self.pollInterval) { self.awaitChange(then: resume) }
+            guard self.loop.now < self.deadline else { return self.finishLaunch(failure: "it timed out") }
+            self.loop.startTimer(afterNanoseconds: Self.pollInterval) { self.awaitMembershipChange(then: resume) }
         }
     }
 
     private func callSupervisor(
-        _ method: String,
-        _ request: (target: String, body: JSONValue?),
+        method: String,
+        request: (target: String, body: JSONValue?),
         then resume: @escaping (JSONValue) -> Void
     ) {
-        let bytes = HTTPRequestBuilder.control(method, request.target, host: "127.0.0.1")
-            .bytes(body: request.body?.serialized() ?? [])
-        self.loop.exchange(bytes, port: self.supervisorPort, timeout: Self.timeout) { result in
+        let bytes = HTTPRequestBuilder.controlRequest(method, request.target, host: "127.0.0.1")
+            .serialize(body: request.body?.serialized() ?? [])
+        self.loop.sendHTTPRequest(bytes, port: self.supervisorPort, timeout: Self.timeout) { result in
             let response = try? result.get()
             if response?.status == 200 { return resume(response?.json ?? .null) }
             // `atoll local` accepts requests before its supervisor does.
             guard response == nil || response?.status == 503, self.loop.now < self.deadline else {
-                return self.finish(response?.json?["error"]?.string ?? "no supervisor responds")
+                return self.finishLaunch(failure: response?.json?["error"]?.string ?? "no supervisor responds")
             }
-            self.loop.timer(afterNanoseconds: Self.pollInterval) {
-                self.callSupervisor(method, request, then: resume)
+            self.loop.startTimer(afterNanoseconds: Self.pollInterval) {
+                self.callSupervisor(method: method, request: request, then: resume)
             }
         }
     }
 
-    private func finish(_ failure: String?) {
+    private func finishLaunch(failure: String?) {
         let region = self.waiting.first?.region
         let finished = self.waiting.filter { $0.region == region }
         self.waiting.removeAll { $0.region == region }
-        self.startNext()
+        self.startNextRegion()
         for entry in finished { entry.done(failure) }
     }
 }

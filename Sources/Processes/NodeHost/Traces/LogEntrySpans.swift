@@ -24,7 +24,7 @@ final class LogEntrySpans {
         var span: Span
     }
 
-    private let tools: SpanTools
+    private let tools: NodeTracingContext
     /// The traced entries, by their waiters' tickets.
     private var entries: [UInt64: Entry] = [:]
     private var tickets: [PartitionID: [(index: UInt64, ticket: UInt64)]] = [:]
@@ -32,14 +32,14 @@ final class LogEntrySpans {
     /// The number of open entry and follower spans.
     private var count = 0
 
-    init(_ tools: SpanTools) { self.tools = tools }
+    init(_ tools: NodeTracingContext) { self.tools = tools }
 
-    func beginEntry(ticket: UInt64, position: LogPosition, for parents: [TraceContext], at now: UInt64) {
+    func beginEntrySpans(ticket: UInt64, position: LogPosition, for parents: [TraceContext], at now: UInt64) {
         var entry = Entry(position: position, spans: [])
-        for parent in parents where self.tools.hasRoom(openCount: self.count) {
-            var span = self.tools.tracer.begin("log", .internal, under: parent, at: now)
-            span.set("atoll.partition", position.partition.number)
-            span.set("atoll.log.index", position.index)
+        for parent in parents where self.tools.canOpenSpan(openCount: self.count) {
+            var span = self.tools.tracer.startSpan("log", kind: .internal, under: parent, at: now)
+            span.setAttribute("atoll.partition", position.partition.number)
+            span.setAttribute("atoll.log.index", position.index)
             entry.spans.append((span, parent))
             self.count += 1
         }
@@ -50,23 +50,23 @@ final class LogEntrySpans {
 
     /// Ends an entry's spans, and returns its position and first parent if it was traced.
     @discardableResult
-    func endEntry(_ ticket: UInt64, isApplied: Bool, at now: UInt64) -> (LogPosition, TraceContext)? {
+    func endEntrySpans(_ ticket: UInt64, isApplied: Bool, at now: UInt64) -> (LogPosition, TraceContext)? {
         guard let entry = self.entries.removeValue(forKey: ticket) else { return nil }
         let partition = entry.position.partition
         self.tickets[partition]?.removeAll { $0.ticket == ticket }
         if self.tickets[partition]?.isEmpty == true { self.tickets[partition] = nil }
         for (span, _) in entry.spans {
             if isApplied {
-                self.tools.tracer.end(span, at: now)
+                self.tools.tracer.endSpan(span, at: now)
             } else {
-                self.tools.abandon(span, at: now)
+                self.tools.abandonSpan(span, at: now)
             }
         }
         self.count -= entry.spans.count
         return (entry.position, entry.spans[0].parent)
     }
 
-    func beginAppends(
+    func beginAppendSpans(
         _ indexes: ClosedRange<UInt64>,
         of partition: PartitionID,
         to follower: NodeID,
@@ -77,9 +77,9 @@ final class LogEntrySpans {
                 continue
             }
             self.entries[ticket]?.followers.append(follower)
-            for (log, _) in entry.spans where self.tools.hasRoom(openCount: self.count) {
-                var span = self.tools.tracer.begin("append", .internal, under: log.context, at: now)
-                span.set("atoll.peer", self.tools.name(follower))
+            for (log, _) in entry.spans where self.tools.canOpenSpan(openCount: self.count) {
+                var span = self.tools.tracer.startSpan("append", kind: .internal, under: log.context, at: now)
+                span.setAttribute("atoll.peer", self.tools.nodeName(of: follower))
                 self.appends[partition, default: []].append(
                     FollowerAppend(index: index, follower: follower, span: span)
                 )
@@ -88,25 +88,25 @@ final class LogEntrySpans {
         }
     }
 
-    func endAppends(through index: UInt64, in partition: PartitionID, by node: NodeID, at now: UInt64)
+    func endAppendSpans(through index: UInt64, in partition: PartitionID, by node: NodeID, at now: UInt64)
     {
-        for span in self.removeAppends(of: partition, { $0.follower == node && $0.index <= index }) {
-            self.tools.tracer.end(span, at: now)
+        for span in self.removeAppendSpans(of: partition, where: { $0.follower == node && $0.index <= index }) {
+            self.tools.tracer.endSpan(span, at: now)
         }
     }
 
-    func abandon(before time: UInt64, at now: UInt64) {
+    func abandonSpans(startedBefore time: UInt64, at now: UInt64) {
         for (ticket, entry) in self.entries where entry.spans[0].span.start < time {
-            self.endEntry(ticket, isApplied: false, at: now)
+            self.endEntrySpans(ticket, isApplied: false, at: now)
         }
         for partition in Array(self.appends.keys) {
-            for span in self.removeAppends(of: partition, { $0.span.start < time }) {
-                self.tools.abandon(span, at: now)
+            for span in self.removeAppendSpans(of: partition, where: { $0.span.start < time }) {
+                self.tools.abandonSpan(span, at: now)
             }
         }
     }
 
-    private func removeAppends(of partition: PartitionID, _ isOver: (FollowerAppend) -> Bool) -> [Span] {
+    private func removeAppendSpans(of partition: PartitionID, where isOver: (FollowerAppend) -> Bool) -> [Span] {
         let spans = self.appends.removeElements(from: partition, where: isOver).map(\.span)
         self.count -= spans.count
         return spans

@@ -10,7 +10,7 @@ import Tracing
 ///
 /// A node never starts a trace; it continues those named by a request's header or by another node's
 /// ``PeerTraceContext``. The core only reports which request each log entry serves
-/// (``WaitRecord``).
+/// (``CommitWaitEvent``).
 final class NodeTracer {
     let requests: RequestSpans
     private let entries: LogEntrySpans
@@ -37,11 +37,11 @@ final class NodeTracer {
         ]
         self.loop = loop
         self.tracer = Tracer(settings, resource: resource.map { .init($0, .text($1)) }, on: loop)
-        let tools = SpanTools(tracer: self.tracer, loop: loop, topology: topology, send: mark)
+        let tools = NodeTracingContext(tracer: self.tracer, loop: loop, topology: topology, send: mark)
         self.requests = RequestSpans(tools)
         self.entries = LogEntrySpans(tools)
         self.changes = ReplicationSpans(tools)
-        loop.timer(afterNanoseconds: Self.sweepInterval, everyNanoseconds: Self.sweepInterval) {
+        loop.startTimer(afterNanoseconds: Self.sweepInterval, everyNanoseconds: Self.sweepInterval) {
             [unowned self] in self.abandonStaleSpans(isClosing: false)
         }
     }
@@ -58,15 +58,15 @@ final class NodeTracer {
         case .trace(let mark):
             let parent = TraceContext(trace: mark.trace, span: mark.parent)
             switch mark.subject {
-            case .call(let call): self.requests.begin(.peer(sender, call: call), parent, at: now)
+            case .call(let call): self.requests.beginSpan(for: .peer(sender, call: call), parent: parent, at: now)
             case .change(let source, let partition, let ordinal, let key):
-                let change = ReplicationSpans.Change(partition: partition, ordinal: ordinal, key: key)
-                self.changes.beginArrival(of: change, from: source, parent: parent, at: now)
+                let change = ReplicationSpans.TracedChange(partition: partition, ordinal: ordinal, key: key)
+                self.changes.beginInboundSpan(of: change, from: source, parent: parent, at: now)
             }
         case .raft(let partition, _, _, .appendResponse(let response)):
             guard case .matched(let index) = response.outcome else { return }
-            self.entries.endAppends(through: index.value, in: partition, by: sender, at: now)
-        case .replicated(let reply): self.changes.endShipments(confirmedBy: reply, at: now)
+            self.entries.endAppendSpans(through: index.value, in: partition, by: sender, at: now)
+        case .replicated(let reply): self.changes.endOutboundSpans(confirmedBy: reply, at: now)
         default: self.requests.traceMessage(message, from: sender, at: now)
         }
     }
@@ -74,7 +74,7 @@ final class NodeTracer {
     /// Traces a committed turn's effects before they are performed, so that trace contexts reach
     /// peers first.
     func traceEffects(_ effects: [Effect], _ node: inout Node, at now: UInt64) {
-        for record in node.takeWaitRecords() { self.traceWait(record, node) }
+        for record in node.takeWaitRecords() { self.traceLogEntryWait(record, node: node) }
         for effect in effects {
             switch effect {
             case .send(.raft(let partition, _, _, .append(let append)), let follower):
@@ -82,42 +82,42 @@ final class NodeTracer {
                     break
                 }
                 let indexes = first.index.value...last.index.value
-                self.entries.beginAppends(indexes, of: partition, to: follower, at: now)
+                self.entries.beginAppendSpans(indexes, of: partition, to: follower, at: now)
             case .send(.replicate(let batch), let peer): self.changes.recordBatchSent(batch, to: peer, at: now)
             case .send(.replicated(let response), let source):
-                self.changes.endArrivals(confirmedBy: response, from: source, at: now)
+                self.changes.endInboundSpans(confirmedBy: response, from: source, at: now)
             default: self.requests.traceEffect(effect, node, at: now)
             }
         }
     }
 
-    private func traceWait(_ record: WaitRecord, _ node: borrowing Node) {
+    private func traceLogEntryWait(_ record: CommitWaitEvent, node: borrowing Node) {
         switch record {
         case .proposed(let ticket, let party, let partition, let index, let at):
             let parents =
                 switch party {
-                case .request(let origin): self.requests.context(of: origin).map { [$0] } ?? []
-                case .changes(let source, let response): self.changes.claimContexts(for: response, from: source)
+                case .request(let origin): self.requests.traceContext(of: origin).map { [$0] } ?? []
+                case .changes(let source, let response): self.changes.takeTraceContexts(for: response, from: source)
                 }
             let position = LogEntrySpans.LogPosition(partition: partition, index: index)
-            self.entries.beginEntry(ticket: ticket, position: position, for: parents, at: at.nanoseconds)
+            self.entries.beginEntrySpans(ticket: ticket, position: position, for: parents, at: at.nanoseconds)
         case .ended(let ticket, let isApplied, let at):
-            let ended = self.entries.endEntry(ticket, isApplied: isApplied, at: at.nanoseconds)
+            let ended = self.entries.endEntrySpans(ticket, isApplied: isApplied, at: at.nanoseconds)
             guard let (position, parent) = ended, isApplied,
                 let owed = node.inspector.unreplicatedChange(in: position.partition, at: position.index)
             else { return }
-            self.changes.beginShipments(of: owed, in: position.partition, parent: parent, at: at.nanoseconds)
+            self.changes.beginOutboundSpans(of: owed, in: position.partition, parent: parent, at: at.nanoseconds)
         }
     }
 
     /// Ends the spans that have timed out, or all spans if the node is closing.
     private func abandonStaleSpans(isClosing isLast: Bool) {
         let now = self.loop.now
-        func before(_ timeout: Nanoseconds) -> UInt64 { isLast ? .max : now - min(now, timeout) }
-        self.requests.abandon(before: before(SpanTools.timeout), at: now)
-        self.entries.abandon(before: before(SpanTools.timeout), at: now)
-        self.changes.abandonArrivals(before: before(SpanTools.timeout), at: now)
-        self.changes.abandonShipments(before: before(SpanTools.shipmentTimeout), at: now)
+        func cutoffTime(_ timeout: Nanoseconds) -> UInt64 { isLast ? .max : now - min(now, timeout) }
+        self.requests.abandonSpans(startedBefore: cutoffTime(NodeTracingContext.timeout), at: now)
+        self.entries.abandonSpans(startedBefore: cutoffTime(NodeTracingContext.timeout), at: now)
+        self.changes.abandonInboundSpans(before: cutoffTime(NodeTracingContext.timeout), at: now)
+        self.changes.abandonOutboundSpans(before: cutoffTime(NodeTracingContext.shipmentTimeout), at: now)
     }
 
     func close() {
@@ -127,7 +127,7 @@ final class NodeTracer {
 }
 
 /// The tracer and helpers that all of a node's span trackers share.
-struct SpanTools {
+struct NodeTracingContext {
     let tracer: Tracer
     let loop: EventLoop
     let topology: () -> Topology
@@ -141,22 +141,22 @@ struct SpanTools {
     static let shipmentTimeout: Nanoseconds = .seconds(900)
 
     /// Returns whether another span may be opened, and counts it as dropped if not.
-    func hasRoom(openCount count: Int) -> Bool {
+    func canOpenSpan(openCount count: Int) -> Bool {
         if count >= Self.openMax { self.tracer.countDropped() }
         return count < Self.openMax
     }
 
-    func name(_ node: NodeID) -> String { self.topology().node(node).name }
-    func name(_ region: RegionID) -> String { self.topology().region(region).name }
+    func nodeName(of node: NodeID) -> String { self.topology().node(node).name }
+    func regionName(of region: RegionID) -> String { self.topology().region(region).name }
 
     func propagateContext(_ subject: PeerTraceContext.Subject, of span: Span, to node: NodeID) {
         self.send(PeerTraceContext(trace: span.context.trace, parent: span.context.span, subject), node)
     }
 
     /// Ends a span with an unknown outcome.
-    func abandon(_ span: Span, at now: UInt64) {
+    func abandonSpan(_ span: Span, at now: UInt64) {
         var span = span
         span.set(outcome: "unknown")
-        self.tracer.end(span, at: now)
+        self.tracer.endSpan(span, at: now)
     }
 }

@@ -24,7 +24,7 @@ extension Span {
         }
     }
 
-    mutating func recordOutcome(_ result: WorkResult) {
+    mutating func recordOutcome(_ result: PartitionWorkResult) {
         if case .notLeader = result { self.set(outcome: Self.notLeader) }
         if case .unknown = result { self.set(outcome: "unknown") }
         if case .throttled = result { self.failure = "throttled" }

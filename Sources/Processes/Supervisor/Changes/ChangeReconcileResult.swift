@@ -7,5 +7,5 @@ struct ChangeReconcileResult {
     /// Steps that failed permanently.
     var failures: [String] = []
 
-    var isOver: Bool { self.progress.isEmpty && self.blockers.isEmpty }
+    var isComplete: Bool { self.progress.isEmpty && self.blockers.isEmpty }
 }

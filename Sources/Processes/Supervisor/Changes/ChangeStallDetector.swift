@@ -8,13 +8,13 @@ import Topology
 ///
 /// A part may only be slow, so a stall aborts nothing: it is reported and admits another change.
 @MainLoop final class ChangeStallDetector {
-    private struct Observation {
+    private struct ProgressSample {
         var counters: [UInt64]
         var since: UInt64
     }
 
     private let cluster: ClusterContext
-    private var observations: [String: Observation] = [:]
+    private var observations: [String: ProgressSample] = [:]
 
     static let timeout: Nanoseconds = .seconds(15)
 
@@ -22,11 +22,11 @@ import Topology
 
     /// Whether a part's counters and the membership have been unchanged for longer than the
     /// timeout.
-    func isStalled(_ part: String, at metrics: [UInt64]) -> Bool {
+    func isStalled(_ part: String, counters metrics: [UInt64]) -> Bool {
         let now = self.cluster.loop.now
         let counters: [UInt64] = metrics + [self.cluster.membershipRecord.version]
         guard let observation = self.observations[part], observation.counters == counters else {
-            self.observations[part] = Observation(counters: counters, since: now)
+            self.observations[part] = ProgressSample(counters: counters, since: now)
             return false
         }
         return now - observation.since > Self.timeout

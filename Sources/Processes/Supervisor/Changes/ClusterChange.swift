@@ -30,21 +30,21 @@ import Topology
     private let editor: MembershipEditor
     private var faults: FaultController { self.editor.faults }
     private var telemetry: Telemetry { self.editor.telemetry }
-    private var processes: Processes { self.editor.processes }
+    private var processes: ClusterProcessManager { self.editor.processes }
     private var cluster: ClusterContext { self.editor.cluster }
     /// The topology before the change.
-    private let former: Topology
+    private let formerTopology: Topology
     private var rebalances: [RegionRebalanceProgress] = []
     /// Whether an earlier supervisor began the change, so that its counters are incomplete.
     private let isResumed: Bool
-    private var round = ChangeReconcileResult()
+    private var lastPass = ChangeReconcileResult()
     /// The blockers of the last pass that have outlasted `blockerGracePeriod`.
     private var blockers: [String] = []
     private var blockedSince: [String: UInt64] = [:]
     private var failures: [String] = []
     /// Joining nodes that a later request removed.
     var cancelledJoins: [String] = []
-    private var proof: [Measurement] = []
+    private var verification: [Measurement] = []
     /// Whether nodes or regions joined or left.
     private var movesData = false
     private let beganAt: UInt64
@@ -60,7 +60,7 @@ import Topology
         self.title = title
         self.isResumed = isResumed
         self.editor = editor
-        self.former = editor.cluster.topology
+        self.formerTopology = editor.cluster.topology
         self.beganAt = editor.cluster.loop.now
     }
 
@@ -69,11 +69,11 @@ import Topology
     var isBlocked: Bool { self.state == .inProgress && !self.blockers.isEmpty }
 
     /// Tracks moves in more regions; a region that is already tracked keeps its counters.
-    func track(_ accounts: [RegionRebalanceProgress], title: String? = nil) {
-        self.rebalances += accounts.filter { new in
+    func trackRebalances(_ added: [RegionRebalanceProgress], title: String? = nil) {
+        self.rebalances += added.filter { new in
             !self.rebalances.contains { $0.region == new.region }
         }
-        for index in self.rebalances.indices { self.rebalances[index].setTarget(self.cluster.membershipRecord) }
+        for index in self.rebalances.indices { self.rebalances[index].setTargetMembership(self.cluster.membershipRecord) }
         self.movesData = self.movesData || self.cluster.membershipRecord.isChanging
         if let title { self.title += "; " + title }
     }
@@ -90,8 +90,8 @@ import Topology
                 self.cluster.logEvent(self.cluster.style.red(failure), .node)
             }
             self.logPersistentBlockers(round.blockers)
-            self.round = round
-            if round.isOver, !self.cluster.membershipRecord.isChanging { return await self.verify() }
+            self.lastPass = round
+            if round.isComplete, !self.cluster.membershipRecord.isChanging { return await self.verifyResult() }
             await self.cluster.loop.sleep(milliseconds: Self.intervalMilliseconds)
         }
     }
@@ -111,13 +111,13 @@ import Topology
     private func reconcile(nodes: NodeChangeReconciler, regions: RegionChangeReconciler) async -> ChangeReconcileResult {
         var round = ChangeReconcileResult()
         await self.processes.refreshReadiness()
-        self.rebalances.removeAll { self.cluster.membershipRecord.rank(of: $0.region) == nil }
+        self.rebalances.removeAll { self.cluster.membershipRecord.rank(ofRegion: $0.region) == nil }
         do throws(ClusterError) {
             for index in self.rebalances.indices {
                 let version = self.cluster.membershipRecord.version
                 let report = await RingReport(of: self.rebalances[index].region, in: self.processes)
                 self.rebalances[index].update(with: report)
-                try await nodes.reconcile(self.rebalances[index], report, version: version, into: &round)
+                try await nodes.reconcileRegion(self.rebalances[index], report: report, version: version, into: &round)
             }
             try await regions.reconcile(into: &round)
         } catch {
@@ -127,20 +127,20 @@ import Topology
         return round
     }
 
-    private func verify() async {
+    private func verifyResult() async {
         self.state = .verifying
         let proof = ClusterChangeVerifier(faults: self.faults)
-        await self.telemetry.changes.poll()
+        await self.telemetry.replication.poll()
         self.lastNodes = self.nodes
         var measurements = self.rebalances.flatMap(proof.verifyBalance)
         if self.movesData { measurements += await proof.verifyData() }
-        measurements += await proof.verifyLinksAndClocks(since: self.former)
+        measurements += await proof.verifyLinksAndClocks(since: self.formerTopology)
         guard !self.cluster.isStopping else { return }
-        self.proof = measurements
+        self.verification = measurements
         self.endedAt = self.cluster.loop.now
         let isProved = measurements.allSatisfy(\.ok)
         self.state = !self.failures.isEmpty ? .failed : isProved ? .done : .unverified
-        let text = "\(self.title): " + self.status.outcome(TextStyle(isColored: false))
+        let text = "\(self.title): " + self.status.renderOutcome(TextStyle(isColored: false))
         self.cluster.logEvent(text, .node)
         await self.processes.annotateHistory(kind: "note", text: text)
     }
@@ -151,28 +151,28 @@ import Topology
         ChangeStatus {
             ($0.id, $0.title, $0.state) = (self.id, self.title, self.state.rawValue)
             $0.elapsedMs = ((self.endedAt ?? self.cluster.loop.now) - self.beganAt) / 1_000_000
-            ($0.progress, $0.waitsFor) = (self.round.progress, self.blockers)
+            ($0.progress, $0.waitsFor) = (self.lastPass.progress, self.blockers)
             ($0.resumed, $0.failures, $0.calledBack) = (
                 self.isResumed, self.failures, self.cancelledJoins
             )
-            ($0.moves, $0.proof) = (self.rebalances.map(\.moves), self.proof)
+            ($0.moves, $0.proof) = (self.rebalances.map(\.moves), self.verification)
             $0.nodes = self.lastNodes ?? self.nodes
         }
     }
 
     private var nodes: [ChangeStatus.Node] {
-        self.rebalances.flatMap { account in
+        self.rebalances.flatMap { rebalance in
             self.processes.nodes.filter { node in
                 let wasThere =
-                    node.index < self.former.nodes.count && !self.former.nodes[node.index].isGone
-                return node.region == account.region && (wasThere || !node.isGone)
+                    node.index < self.formerTopology.nodes.count && !self.formerTopology.nodes[node.index].isGone
+                return node.region == rebalance.region && (wasThere || !node.isGone)
             }.map { node in
                 ChangeStatus.Node {
                     $0.name = self.cluster.membershipRecord.nodes[node.index].name
                     $0.standing = self.cluster.memberState(of: node).rawValue
-                    $0.before = account.replicasBefore(of: node.index)
-                    $0.replicas = node.isGone ? nil : account.last.member(node.index)?.replicas
-                    $0.leads = node.isGone ? nil : account.last.leaderCount(of: node.index)
+                    $0.before = rebalance.initialReplicaCount(of: node.index)
+                    $0.replicas = node.isGone ? nil : rebalance.latestReport.member(withID: node.index)?.replicas
+                    $0.leads = node.isGone ? nil : rebalance.latestReport.leaderCount(of: node.index)
                 }
             }
         }

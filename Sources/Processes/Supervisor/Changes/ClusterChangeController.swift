@@ -11,7 +11,7 @@ import Topology
 @MainLoop final class ClusterChangeController {
     private let editor: MembershipEditor
     private var telemetry: Telemetry { self.editor.telemetry }
-    private var processes: Processes { self.editor.processes }
+    private var processes: ClusterProcessManager { self.editor.processes }
     private var cluster: ClusterContext { self.editor.cluster }
     /// Recent changes, oldest first: a client may poll for one after the next has begun.
     private var changes: [ClusterChange] = []
@@ -40,10 +40,10 @@ import Topology
     var activeTitle: String? { self.change.flatMap { $0.isOver ? nil : $0.title } }
 
     /// Blocks or unblocks changes between two steps of an upgrade.
-    func setUpgradeHold(_ isHeld: Bool) { self.heldUntil = isHeld ? self.cluster.loop.now + Self.holdDuration : 0 }
+    func blockChangesForUpgrade(_ isHeld: Bool) { self.heldUntil = isHeld ? self.cluster.loop.now + Self.holdDuration : 0 }
 
     /// Returns a request's plan, and starts it unless it is a dry run or is rejected.
-    func submit(_ spec: ChangeSpec, isDryRun: Bool) async throws(APIError) -> ChangePlan {
+    func submitChange(_ spec: ChangeSpec, isDryRun: Bool) async throws(APIError) -> ChangePlan {
         guard self.cluster.phase == .ready, !self.cluster.isStopping else {
             throw APIError(
                 409,
@@ -53,7 +53,7 @@ import Topology
         }
         var plan: ChangePlan
         do throws(ClusterError) {
-            let request = try ChangeRequest(spec, self.cluster.options)
+            let request = try ClusterChangeRequest(spec, self.cluster.options)
             await self.cluster.changeLock.lock()
             defer { self.cluster.changeLock.unlock() }
             let preview = await ClusterChangeDryRun(request, in: self.telemetry)
@@ -61,7 +61,7 @@ import Topology
             if !isDryRun {
                 // Report a running change first: the rejections may not apply once it has finished.
                 if !preview.plan.differences.isEmpty { try self.checkNoConcurrentChange(for: request) }
-                if preview.plan.rejections.isEmpty { try await self.begin(request, preview) }
+                if preview.plan.rejections.isEmpty { try await self.beginChange(request, preview: preview) }
             }
             if self.activeTitle != nil, plan.refusals.isEmpty { plan.change = self.latest }
         } catch {
@@ -72,7 +72,7 @@ import Topology
     }
 
     /// Rejects a concurrent request, unless the change is blocked or it removes a joining node.
-    private func checkNoConcurrentChange(for request: ChangeRequest) throws(ClusterError) {
+    private func checkNoConcurrentChange(for request: ClusterChangeRequest) throws(ClusterError) {
         guard self.cluster.loop.now >= self.heldUntil else {
             throw ClusterError(
                 "an upgrade is in progress",
@@ -91,7 +91,7 @@ import Topology
         )
     }
 
-    private func begin(_ request: ChangeRequest, _ preview: ClusterChangeDryRun) async throws(ClusterError) {
+    private func beginChange(_ request: ClusterChangeRequest, preview: ClusterChangeDryRun) async throws(ClusterError) {
         guard !preview.plan.differences.isEmpty else {
             // The file's text or path may differ even though the plan is empty.
             guard request.file != nil else { return }
@@ -108,47 +108,47 @@ import Topology
         }.map(\.0.name)
         try await self.editor.commit(preview.plan.membership, file: request.file)
         let parts = preview.plan.differences.map { request.file == nil ? $0.steps : $0.subject }
-        self.cluster.logEvent("\(request.title): " + NameList.text(parts, max: 4), .node)
+        self.cluster.logEvent("\(request.title): " + NameList.format(parts, max: 4), .node)
         if let change = self.change, change.state == .inProgress {
             change.cancelledJoins += cancelledJoins
-            return change.track(preview.rebalances, title: request.title)
+            return change.trackRebalances(preview.rebalances, title: request.title)
         }
-        self.run(next, preview.rebalances)
+        self.runChange(next, rebalances: preview.rebalances)
     }
 
-    private func run(_ change: ClusterChange, _ accounts: [RegionRebalanceProgress]) {
-        change.track(accounts)
+    private func runChange(_ change: ClusterChange, rebalances: [RegionRebalanceProgress]) {
+        change.trackRebalances(rebalances)
         self.changes = self.changes.suffix(Self.keptMax - 1) + [change]
-        MainLoop.start { await change.run() }
+        MainLoop.startTask { await change.run() }
     }
 
     // MARK: Startup
 
     /// Resumes the change that the membership records, and applies node edits in the topology file.
-    func resume() async {
+    func resumeAfterRestart() async {
         await self.cluster.changeLock.lock()
         defer { self.cluster.changeLock.unlock() }
-        let request = ChangeRequest.file(
-            self.cluster.file,
+        let request = ClusterChangeRequest.file(
+            self.cluster.declaredTopology,
             text: self.cluster.membership.fileText,
             .edited,
             givesReplicas: true
         )
         if self.cluster.membershipRecord.isChanging { await self.resumeRecordedChange() }
         if self.cluster.regionNames.contains(where: {
-            self.cluster.file.region(named: $0) != nil
-                && self.cluster.membershipRecord.isEdited($0, in: self.cluster.file)
+            self.cluster.declaredTopology.region(named: $0) != nil
+                && self.cluster.membershipRecord.hasEditedNodes(region: $0, in: self.cluster.declaredTopology)
         }) {
-            await self.applyFileEdits(request)
+            await self.applyTopologyFileEdits(request)
         }
         if self.activeTitle != nil {
             self.cluster.logLine(
                 "  the change continues in the background; to follow it: atoll cluster wait"
             )
         }
-        for mismatch in self.cluster.membershipRecord.mismatches(with: self.cluster.file) {
+        for mismatch in self.cluster.membershipRecord.mismatches(with: self.cluster.declaredTopology) {
             guard let region = mismatch.region,
-                !self.cluster.membershipRecord.isEdited(region, in: self.cluster.file)
+                !self.cluster.membershipRecord.hasEditedNodes(region: region, in: self.cluster.declaredTopology)
             else { continue }
             self.cluster.logLine(
                 "  \(mismatch.key): keeping \(mismatch.stored) from the last run, although the file "
@@ -160,11 +160,11 @@ import Topology
     private func resumeRecordedChange() async {
         let membership = self.cluster.membershipRecord
         let moving = membership.nodes.filter { $0.state == .joining || $0.state == .leaving }
-        var accounts: [RegionRebalanceProgress] = []
+        var rebalances: [RegionRebalanceProgress] = []
         for rank in Set(moving.map(\.rank)).sorted() {
             let region = membership.regions[rank].name
             let report = await RingReport(of: region, in: self.processes, withGroups: true)
-            accounts.append(RegionRebalanceProgress(region, report, membership))
+            rebalances.append(RegionRebalanceProgress(region, report, membership))
         }
         let steps =
             moving.map { $0.name + ($0.stays ? " joins" : " leaves") }
@@ -173,17 +173,17 @@ import Topology
             .map { "\($0.name) joins" }
         let title = steps.joined(separator: ", ")
         self.cluster.logEvent("in progress: " + title, .node)
-        self.run(ClusterChange(1, title, isResumed: !moving.isEmpty, of: self.editor), accounts)
+        self.runChange(ClusterChange(1, title, isResumed: !moving.isEmpty, of: self.editor), rebalances: rebalances)
     }
 
-    private func applyFileEdits(_ request: ChangeRequest) async {
+    private func applyTopologyFileEdits(_ request: ClusterChangeRequest) async {
         let preview = await ClusterChangeDryRun(request, in: self.telemetry)
         do throws(ClusterError) {
             guard preview.plan.rejections.isEmpty else {
-                let path = self.cluster.file.path
+                let path = self.cluster.declaredTopology.path
                 throw ClusterError("the nodes were not changed", preview.plan.rejections, file: path)
             }
-            try await self.begin(request, preview)
+            try await self.beginChange(request, preview: preview)
         } catch {
             self.cluster.logEvent(self.cluster.style.yellow("warning: ") + error.message)
         }

@@ -11,66 +11,66 @@ import Topology
     /// The expected moves in each region whose nodes change.
     private(set) var rebalances: [RegionRebalanceProgress] = []
     private let telemetry: Telemetry
-    private var processes: Processes { self.telemetry.processes }
+    private var processes: ClusterProcessManager { self.telemetry.processes }
     private var cluster: ClusterContext { self.telemetry.cluster }
     private let file: Topology
 
     /// Runs the checks; the caller holds `changeLock`, so that the membership cannot change.
-    init(_ request: ChangeRequest, in telemetry: Telemetry) async {
-        await telemetry.changes.poll()
+    init(_ request: ClusterChangeRequest, in telemetry: Telemetry) async {
+        await telemetry.replication.poll()
         self.telemetry = telemetry
-        self.file = request.file?.topology ?? telemetry.cluster.file
-        self.plan = request.plan(for: telemetry)
+        self.file = request.file?.topology ?? telemetry.cluster.declaredTopology
+        self.plan = request.makeTopologyPlan(for: telemetry)
         guard self.plan.rejections.isEmpty else { return }
         self.checkBinaries()
-        await self.checkRings()
+        await self.checkRebalanceQuorum()
         await self.checkPorts()
-        await self.checkRegions()
+        await self.checkRegionChanges()
     }
 
-    private mutating func reject(_ reason: String, remedy: String) {
+    private mutating func addRejection(_ reason: String, remedy: String) {
         self.plan.rejections.append(TopologyPlan.Rejection(reason, hint: remedy))
     }
 
     private mutating func checkBinaries() {
-        let programs = self.processes.programs
+        let programs = self.processes.binaries
         let missing = self.processes.members.compactMap { node in
-            programs.program(of: node.name).missingFeature(for: self.file).map {
+            programs.binary(forNode: node.name).missingFeature(for: self.file).map {
                 (node: node.name, feature: $0.name)
             }
         }
         guard let feature = missing.first?.feature else { return }
         let older = missing.filter { $0.feature == feature }.map(\.node)
-        self.reject(
-            "the binary on \(NameList.text(older, max: 4)) does not support \(feature)",
+        self.addRejection(
+            "the binary on \(NameList.format(older, max: 4)) does not support \(feature)",
             remedy: "Upgrade all nodes first: atoll cluster upgrade"
         )
     }
 
-    private mutating func checkRings() async {
+    private mutating func checkRebalanceQuorum() async {
         let (now, next) = (self.cluster.membershipRecord, self.plan.membership)
         for region in self.cluster.regionNames
-        where next.rank(of: region) != nil && now.nodes(of: region) != next.nodes(of: region) {
+        where next.rank(ofRegion: region) != nil && now.nodes(of: region) != next.nodes(of: region) {
             let report = await RingReport(of: region, in: self.processes, withGroups: true)
-            var account = RegionRebalanceProgress(region, report, now)
-            account.setTarget(next)
-            self.rebalances.append(account)
-            let nodes = self.voters(of: region, report)
+            var rebalance = RegionRebalanceProgress(region, report, now)
+            rebalance.setTargetMembership(next)
+            self.rebalances.append(rebalance)
+            let nodes = self.catalogVoters(of: region, report: report)
             let silent = nodes.filter { report.responses[$0.index] == nil }.map(\.name)
             // An election ends by itself, but without a majority no replica could move.
             guard !report.hasLeader, 2 * silent.count >= nodes.count else { continue }
-            self.reject(
+            self.addRejection(
                 "cannot rebalance \(region): its catalog has no leader without "
-                    + NameList.text(silent, max: 4),
+                    + NameList.format(silent, max: 4),
                 remedy: "Bring them back first: atoll heal --all"
             )
         }
     }
 
     /// Returns the catalog's voters or, if they are unknown, all nodes that may be voters.
-    private func voters(of region: String, _ report: RingReport) -> [NodeProcess] {
+    private func catalogVoters(of region: String, report: RingReport) -> [NodeProcess] {
         let nodes = self.processes.members.filter { $0.region == region }
-        let known = nodes.filter { report.member($0.index)?.votes == true }
+        let known = nodes.filter { report.member(withID: $0.index)?.votes == true }
         guard known.isEmpty else { return known }
         return nodes.filter { self.cluster.memberState(of: $0) != .joining }
     }
@@ -80,20 +80,20 @@ import Topology
         guard hasNewNodes || self.file.regions.contains(where: { $0.dax != nil }) else { return }
         let topology = self.file.applying(self.plan.membership)
         do throws(ClusterError) {
-            let own = Set(self.cluster.ports.all(self.cluster.topology).map(\.port))
-            let ports = try ClusterPorts.checked(topology, offset: self.cluster.options.portOffset)
-            let new = ports.all(topology).filter { !own.contains($0.port) }
-            if let taken = await PortCheck(on: self.cluster.loop).conflicts(new).first {
-                self.reject(
+            let own = Set(self.cluster.ports.allPorts(for: self.cluster.topology).map(\.port))
+            let ports = try ClusterPorts.makeValidated(topology, offset: self.cluster.options.portOffset)
+            let new = ports.allPorts(for: topology).filter { !own.contains($0.port) }
+            if let taken = await PortCheck(on: self.cluster.loop).findConflicts(new).first {
+                self.addRejection(
                     taken.text,
                     remedy: "Stop that process; or start the cluster with another --port-offset."
                 )
             }
         } catch {
-            self.reject(error.message, remedy: error.hint)
+            self.addRejection(error.message, remedy: error.hint)
         }
         if hasNewNodes, let node = self.processes.reloader.nodesWithStalePorts.first {
-            self.reject(
+            self.addRejection(
                 "\(node.name) has outdated membership: it lists removed nodes whose ports the new "
                     + "nodes would reuse",
                 remedy: "Resume it: atoll heal --all; or kill it: atoll fault kill \(node.name)"
@@ -101,7 +101,7 @@ import Topology
         }
     }
 
-    private mutating func checkRegions() async {
+    private mutating func checkRegionChanges() async {
         let (now, next) = (self.cluster.membershipRecord, self.plan.membership)
         let leaving = zip(now.regions, next.regions).filter {
             $0.state != $1.state && $1.state != .established
@@ -109,16 +109,16 @@ import Topology
         if self.cluster.options.recording != nil,
             !leaving.isEmpty || next.regions.count > now.regions.count
         {
-            self.reject(
+            self.addRejection(
                 "cannot add or remove regions while a history is being recorded",
                 remedy: "Restart the cluster without --record: atoll down; atoll up FILE"
             )
         }
         for region in leaving {
-            for table in self.telemetry.changes.summary.tableNames(in: region) {
+            for table in self.telemetry.replication.summary.tableNames(in: region) {
                 let client = self.processes.regionClient
-                guard let isProtected = await client.isProtected(table, in: region) else {
-                    self.reject(
+                guard let isProtected = await client.hasDeletionProtection(table, in: region) else {
+                    self.addRejection(
                         "cannot check deletion protection of table \(table): \(region) does not "
                             + "respond",
                         remedy: "Bring it back first: atoll heal --all"
@@ -126,7 +126,7 @@ import Topology
                     break
                 }
                 guard isProtected else { continue }
-                self.reject(
+                self.addRejection(
                     "table \(table) has deletion protection enabled in \(region)",
                     remedy: "aws dynamodb update-table --region \(region) --table-name \(table) "
                         + "--no-deletion-protection-enabled"
@@ -146,7 +146,7 @@ import Topology
             }
             plan.moves = self.rebalances.map(\.moves)
             plan.refusals = self.plan.rejections.map { row in
-                .init { ($0.reason, $0.wayOut) = (row.reason, row.hint(file: self.file.path)) }
+                .init { ($0.reason, $0.wayOut) = (row.reason, row.formatHint(file: self.file.path)) }
             }
         }
     }

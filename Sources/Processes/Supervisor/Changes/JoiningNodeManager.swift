@@ -10,7 +10,7 @@ import Primitives
 /// Other nodes stay down for the user to observe, but a dead joining node would block the change.
 @MainLoop final class JoiningNodeManager {
     private let faults: FaultController
-    private var processes: Processes { self.faults.processes }
+    private var processes: ClusterProcessManager { self.faults.processes }
     private var cluster: ClusterContext { self.faults.cluster }
     /// The number of starts, by node ID.
     private var starts: [Int: Int] = [:]
@@ -31,7 +31,7 @@ import Primitives
         if let since = self.silentSince[node.index], now - since > Self.timeout {
             return "it was unreachable for \(DisplayFormat.duration(Self.timeout))"
         }
-        guard node.pid == nil, self.processes.plan.process(of: node.index) != .killed else {
+        guard node.pid == nil, self.processes.plan.processEffect(of: node.index) != .killed else {
             return nil
         }
         guard !node.hasCorruptData, self.starts[node.index, default: 0] < Self.startsMax else {
@@ -39,12 +39,12 @@ import Primitives
         }
         await self.cluster.changeLock.lock()
         defer { self.cluster.changeLock.unlock() }
-        guard node.pid == nil, self.processes.plan.process(of: node.index) != .killed else {
+        guard node.pid == nil, self.processes.plan.processEffect(of: node.index) != .killed else {
             return nil
         }
         self.starts[node.index, default: 0] += 1
         // The next pass detects a failed start.
-        try? await self.faults.starter.restart([node.index], untilReady: false)
+        try? await self.faults.starter.restartNodes([node.index], untilReady: false)
         self.silentSince[node.index] = nil
         return nil
     }

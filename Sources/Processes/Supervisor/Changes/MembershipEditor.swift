@@ -11,7 +11,7 @@ import Topology
     let faults: FaultController
     let timeline: Timeline
     var telemetry: Telemetry { self.faults.telemetry }
-    var processes: Processes { self.faults.processes }
+    var processes: ClusterProcessManager { self.faults.processes }
     var cluster: ClusterContext { self.faults.cluster }
 
     /// Stores a later membership, optionally with another topology file, and has all processes
@@ -25,13 +25,13 @@ import Topology
             membership.descends(from: self.cluster.membershipRecord),
             "node and region numbers are permanent"
         )
-        let topology = (file?.topology ?? self.cluster.file).applying(membership)
-        let ports = try ClusterPorts.checked(topology, offset: self.cluster.options.portOffset)
-        try self.cluster.store.prepareFiles()
+        let topology = (file?.topology ?? self.cluster.declaredTopology).applying(membership)
+        let ports = try ClusterPorts.makeValidated(topology, offset: self.cluster.options.portOffset)
+        try self.cluster.store.restoreConfigFiles()
         do throws(FileError) {
             // A removed node of the same name may have left its data.
             for node in topology.nodes.dropFirst(self.processes.nodes.count) {
-                try self.cluster.directory.discard(self.cluster.directory.nodeDirectory(node.name))
+                try self.cluster.directory.removeAtomically(self.cluster.directory.nodeDirectory(node.name))
             }
             // This write commits the change, even if the supervisor dies next.
             try self.cluster.store.writeIfChanged(
@@ -41,7 +41,7 @@ import Topology
         } catch {
             throw ClusterError(error)
         }
-        self.cluster.membership.advance(to: membership, file: file, ports: ports)
+        self.cluster.membership.switchMembership(to: membership, file: file, ports: ports)
         self.applyTopology()
         await self.processes.reloader.reloadGateway()
         await self.processes.dax.reloadChangedNodes()
@@ -60,7 +60,7 @@ import Topology
     /// Removes nodes permanently: first their processes, then their numbers, then their data.
     ///
     /// `retire` marks them as gone, unless a later change needs them again.
-    func removeNodes(_ nodes: [NodeProcess], _ retire: (inout ClusterMembership) -> Void)
+    func removeNodes(_ nodes: [NodeProcess], retire: (inout ClusterMembership) -> Void)
         async throws(ClusterError)
     {
         await self.cluster.changeLock.lock()
@@ -75,7 +75,7 @@ import Topology
         try await self.commit(membership)
         self.processes.reloader.portsFreedAt = self.cluster.revision
         // The next start deletes any directory that this fails to delete.
-        for folder in folders { try? self.cluster.directory.discard(folder) }
+        for folder in folders { try? self.cluster.directory.removeAtomically(folder) }
     }
 
     private func applyTopology() {
@@ -84,6 +84,6 @@ import Topology
         self.faults.scheduler.updateTopology(self.cluster.topology)
         self.processes.runDeclaredDaxClusters()
         self.timeline.updateMembers()
-        self.processes.saveState()
+        self.processes.saveStateOrWarn()
     }
 }

@@ -13,7 +13,7 @@ import Topology
 /// time, and records that in the membership.
 @MainLoop final class NodeChangeReconciler {
     private let editor: MembershipEditor
-    private var processes: Processes { self.editor.processes }
+    private var processes: ClusterProcessManager { self.editor.processes }
     private var cluster: ClusterContext { self.editor.cluster }
     private let joiningNodes: JoiningNodeManager
     private let stallDetector: ChangeStallDetector
@@ -24,7 +24,7 @@ import Topology
     /// Since when some nodes of each region have been unable to reach each other.
     private var cutSince: [String: UInt64] = [:]
 
-    /// How long to wait for a drained node's `mayStop`, which an isolated node never reports.
+    /// How long to wait for a drained node's `isSafeToStop`, which an isolated node never reports.
     private static let stopTimeout: Nanoseconds = .seconds(5)
     /// The timeout for rebalancing leaders, which return to a node after five seconds of uptime.
     private static let leaderTimeout: Nanoseconds = .seconds(30)
@@ -38,20 +38,20 @@ import Topology
     }
 
     /// Runs one pass for a region; `version` is the membership version when `report` was requested.
-    func reconcile(
-        _ account: RegionRebalanceProgress,
-        _ report: RingReport,
+    func reconcileRegion(
+        _ rebalance: RegionRebalanceProgress,
+        report: RingReport,
         version: UInt64,
         into round: inout ChangeReconcileResult
     ) async throws(ClusterError) {
-        let region = account.region
+        let region = rebalance.region
         let nodes = self.processes.members.filter { $0.region == region }
         let joining = nodes.filter { self.cluster.memberState(of: $0) == .joining }
         let leaving = nodes.filter { self.cluster.memberState(of: $0) == .leaving }
-        let isCurrent = report.hasAdopted(version) && version == self.cluster.membershipRecord.version
+        let isCurrent = report.hasAdopted(membershipVersion: version) && version == self.cluster.membershipRecord.version
         var settled: [String] = []
         for node in joining {
-            let phase = report.member(node.index)?.phase
+            let phase = report.member(withID: node.index)?.phase
             // No node can join without a catalog leader, so that wait does not count against it.
             let isReachable =
                 report.responses[node.index] != nil && (phase != "joining" || !report.hasLeader)
@@ -73,22 +73,22 @@ import Topology
         }
         // Leaving nodes stay until the new ones have joined, so that a rollback is possible.
         if joining.isEmpty, isCurrent,
-            let node = leaving.first(where: { self.mayStop($0, report) })
+            let node = leaving.first(where: { self.isSafeToStop($0, report: report) })
         {
             try await self.drainAndRemove(node, version: version)
         }
         let isMoving = !joining.isEmpty || !leaving.isEmpty || !isCurrent || !report.isBalanced
         if isMoving {
             (self.balancedSince[region], self.cutSince[region]) = (nil, nil)
-            self.reportProgress(account, report, into: &round)
-        } else if self.awaitsLeaders(of: region, nodes, report) {
+            self.reportProgress(of: rebalance, report: report, into: &round)
+        } else if self.isRebalancingLeaders(in: region, nodes: nodes, report: report) {
             round.progress.append("\(region): all replicas are in place; rebalancing leaders")
         }
     }
 
-    private func mayStop(_ node: NodeProcess, _ report: RingReport) -> Bool {
+    private func isSafeToStop(_ node: NodeProcess, report: RingReport) -> Bool {
         let now = self.cluster.loop.now
-        let isDrained = report.member(node.index)?.phase == "drained"
+        let isDrained = report.member(withID: node.index)?.phase == "drained"
         self.drainedAt[node.index] = isDrained ? self.drainedAt[node.index] ?? now : nil
         guard let since = self.drainedAt[node.index] else { return false }
         return !node.shouldRespond || report.responses[node.index]?.mayStop == true
@@ -99,7 +99,7 @@ import Topology
         let name = node.name
         if node.shouldRespond {
             // A request that is still in flight after the drain would never complete.
-            _ = await GatewayDrain(node: name, processes: self.processes).begin(
+            _ = await GatewayNodeDrain(node: name, processes: self.processes).drainNode(
                 forMilliseconds: 10_000
             )
         }
@@ -107,7 +107,7 @@ import Topology
         if node.isGone { self.cluster.logEvent("\(name) has left the cluster", .node) }
     }
 
-    private func awaitsLeaders(of region: String, _ nodes: [NodeProcess], _ report: RingReport)
+    private func isRebalancingLeaders(in region: String, nodes: [NodeProcess], report: RingReport)
         -> Bool
     {
         let now = self.cluster.loop.now
@@ -118,14 +118,14 @@ import Topology
         return !isCut && now - since < Self.leaderTimeout
     }
 
-    private func reportProgress(_ account: RegionRebalanceProgress, _ report: RingReport, into round: inout ChangeReconcileResult) {
-        let region = account.region
-        let all = max(account.moved + report.movesLeft, account.expected.moves)
+    private func reportProgress(of rebalance: RegionRebalanceProgress, report: RingReport, into round: inout ChangeReconcileResult) {
+        let region = rebalance.region
+        let all = max(rebalance.moved + report.movesLeft, rebalance.expected.moves)
         round.progress.append(
-            "\(region): \(account.moved) of \(all) replicas moved, \(DisplayFormat.bytes(account.bytes))"
+            "\(region): \(rebalance.moved) of \(all) replicas moved, \(DisplayFormat.bytes(rebalance.bytes))"
         )
         let nodes = self.processes.members.filter { $0.region == region }
-        let awaited = report.awaited
+        let awaited = report.blockingNodes
         // A hung node does not respond here; an isolated one does, but not to its peers.
         let silent = nodes.filter { report.responses[$0.index] == nil || awaited.contains($0.name) }
         // `JoiningNodeManager` restarts or abandons a joining node without the user's help.
@@ -133,7 +133,7 @@ import Topology
         if !report.hasLeader, !absent.isEmpty {
             round.blockers.append(
                 "a catalog leader in \(region); bring back "
-                    + NameList.text(absent.map(\.name), max: 4) + ": atoll heal --all"
+                    + NameList.format(absent.map(\.name), max: 4) + ": atoll heal --all"
             )
         }
         for node in absent
@@ -143,8 +143,8 @@ import Topology
                     + "replace it: atoll node replace \(node.name)"
             )
         }
-        let metrics: [UInt64] = [UInt64(account.moved), account.bytes]
-        guard self.stallDetector.isStalled("nodes of \(region)", at: metrics) else { return }
+        let metrics: [UInt64] = [UInt64(rebalance.moved), rebalance.bytes]
+        guard self.stallDetector.isStalled("nodes of \(region)", counters: metrics) else { return }
         if absent.isEmpty, let newcomer = silent.first?.name {
             round.blockers.append(
                 "\(newcomer), which is new and does not respond; it will be removed after "
@@ -158,7 +158,7 @@ import Topology
 
     private static func stallMessage(region: String, silent: [String]) -> String {
         var text = "\(region), where nothing has moved for \(DisplayFormat.duration(ChangeStallDetector.timeout))"
-        if !silent.isEmpty { text += "; no response from \(NameList.text(silent, max: 4))" }
+        if !silent.isEmpty { text += "; no response from \(NameList.format(silent, max: 4))" }
         text += ". A partition cannot move without a majority of its replicas (see: atoll status); "
         return text + "bring its nodes back: atoll heal --all; or delete its table"
     }

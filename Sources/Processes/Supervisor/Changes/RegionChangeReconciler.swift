@@ -14,7 +14,7 @@ import Topology
     let editor: MembershipEditor
     private var faults: FaultController { self.editor.faults }
     private var telemetry: Telemetry { self.editor.telemetry }
-    private var processes: Processes { self.editor.processes }
+    private var processes: ClusterProcessManager { self.editor.processes }
     private var cluster: ClusterContext { self.editor.cluster }
     let joiningNodes: JoiningNodeManager
     let stallDetector: ChangeStallDetector
@@ -23,9 +23,9 @@ import Topology
     func reconcile(into round: inout ChangeReconcileResult) async throws(ClusterError) {
         for region in self.cluster.membershipRecord.regions {
             switch region.state {
-            case .new: try await self.start(region.name, into: &round)
-            case .established: try await self.backfill(region, into: &round)
-            case .leaving: try await self.drain(region.name, into: &round)
+            case .new: try await self.startRegion(region.name, into: &round)
+            case .established: try await self.backfillRegion(region, into: &round)
+            case .leaving: try await self.drainRegion(region.name, into: &round)
             case .gone: break
             }
         }
@@ -33,7 +33,7 @@ import Topology
 
     /// Reports a stall; progress counts whole tables, so a large table also looks stalled.
     private func reportIfStalled(_ region: String, activity done: String, remaining left: Int, into round: inout ChangeReconcileResult) {
-        guard self.stallDetector.isStalled("\(region) \(done)", at: [UInt64(left)]) else { return }
+        guard self.stallDetector.isStalled("\(region) \(done)", counters: [UInt64(left)]) else { return }
         let span = DisplayFormat.duration(ChangeStallDetector.timeout)
         round.blockers.append(
             "\(region), where no table has been \(done) for \(span). Large tables take longer; if "
@@ -44,43 +44,43 @@ import Topology
 
     // MARK: Joining
 
-    private func start(_ region: String, into round: inout ChangeReconcileResult) async throws(ClusterError) {
+    private func startRegion(_ region: String, into round: inout ChangeReconcileResult) async throws(ClusterError) {
         let nodes = self.processes.members.filter { $0.region == region }
         let ready = nodes.count { $0.condition == .ready }
         round.progress.append("\(region): \(ready) of \(nodes.count) nodes are ready")
         guard ready < nodes.count else {
-            return try await self.editor.updateMembership { $0.markEstablished(region) }
+            return try await self.editor.updateMembership { $0.markRegionBootstrapped(region) }
         }
         for node in nodes {
             guard let reason = await self.joiningNodes.keepRunning(node, isReachable: node.condition == .ready)
             else { continue }
             round.failures.append("\(region) failed to join because of \(node.name): \(reason)")
             // A user may have created tables there in the meantime.
-            await self.telemetry.changes.poll()
-            guard self.telemetry.changes.summary.tableNames(in: region).isEmpty else {
-                return try await self.editor.updateMembership { $0.markEstablished(region) }
+            await self.telemetry.replication.poll()
+            guard self.telemetry.replication.summary.tableNames(in: region).isEmpty else {
+                return try await self.editor.updateMembership { $0.markRegionBootstrapped(region) }
             }
-            return try await self.editor.removeNodes(nodes) { $0.retire(region) }
+            return try await self.editor.removeNodes(nodes) { $0.retireRegion(region) }
         }
     }
 
-    private func backfill(_ region: ClusterMembership.Region, into round: inout ChangeReconcileResult)
+    private func backfillRegion(_ region: ClusterMembership.Region, into round: inout ChangeReconcileResult)
         async throws(ClusterError)
     {
         guard !region.awaitedTables.isEmpty else { return }
         let (name, count) = (region.name, region.awaitedTables.count)
-        round.progress.append("\(name): \(DisplayFormat.count(count, "table")) left to backfill")
+        round.progress.append("\(name): \(DisplayFormat.pluralize(count, "table")) left to backfill")
         self.reportIfStalled(name, activity: "backfilled", remaining: count, into: &round)
-        await self.telemetry.changes.poll()
-        let summary = self.telemetry.changes.summary
-        var over: [String] = []
+        await self.telemetry.replication.poll()
+        let summary = self.telemetry.replication.summary
+        var finished: [String] = []
         for table in region.awaitedTables {
-            guard let donor = self.replicaRegion(of: table, besides: name) else {
+            guard let donor = self.findRegionWithReplica(of: table, besides: name) else {
                 let isDeleted = summary.regionStates.allSatisfy {
-                    $0.isPresent && $0.tables[table] == nil
+                    $0.isResponding && $0.tables[table] == nil
                 }
                 if isDeleted {
-                    over.append(table)
+                    finished.append(table)
                 } else {
                     round.blockers.append(
                         "a reachable region that has \(table): atoll heal --all"
@@ -90,42 +90,42 @@ import Topology
             }
             switch await self.client.replicaStatus(of: table, in: name, reportedBy: donor) {
             case "ACTIVE":
-                if await self.client.describe(table, in: name)?["TableStatus"] == "ACTIVE" {
-                    over.append(table)
+                if await self.client.describeTable(table, in: name)?["TableStatus"] == "ACTIVE" {
+                    finished.append(table)
                 }
             case "":
                 guard let rejection = await self.client.updateReplica(of: table, action: "Create", in: name, via: donor)
                 else { break }
                 round.failures.append("cannot create a replica of \(table) in \(name): \(rejection)")
-                over.append(table)
+                finished.append(table)
             default: break
             }
         }
-        guard !over.isEmpty else { return }
+        guard !finished.isEmpty else { return }
         try await self.editor.updateMembership { membership in
-            for table in over { membership.stopAwaiting(table, in: name) }
+            for table in finished { membership.stopAwaitingReplica(of: table, in: name) }
         }
     }
 
     // MARK: Leaving
 
-    private func drain(_ region: String, into round: inout ChangeReconcileResult) async throws(ClusterError) {
+    private func drainRegion(_ region: String, into round: inout ChangeReconcileResult) async throws(ClusterError) {
         let tables = await self.tables(involving: region)
         round.progress.append(
-            "\(region): \(DisplayFormat.count(tables.count, "replica")) left to drain"
+            "\(region): \(DisplayFormat.pluralize(tables.count, "replica")) left to drain"
         )
-        guard self.telemetry.changes.summary.isResponding(region) else {
+        guard self.telemetry.replication.summary.isResponding(region) else {
             return round.blockers.append("\(region), where no node responds: atoll heal --all")
         }
         guard !tables.isEmpty else { return try await self.removeRegion(region) }
         self.reportIfStalled(region, activity: "drained", remaining: tables.count, into: &round)
         let back = "or keep \(region): add it to the file again and run atoll cluster apply"
         for table in tables {
-            guard let own = await self.client.describe(table, in: region),
+            guard let own = await self.client.describeTable(table, in: region),
                 own["TableStatus"] != "DELETING"
             else { continue }
-            let links = self.telemetry.changes.summary.state(of: region)?.tables[table]?.regions ?? [:]
-            guard let survivor = self.replicaRegion(of: table, besides: region, among: Array(links.keys))
+            let links = self.telemetry.replication.summary.regionState(of: region)?.tables[table]?.regions ?? [:]
+            guard let survivor = self.findRegionWithReplica(of: table, besides: region, among: Array(links.keys))
             else {
                 round.blockers.append(
                     "a replica of \(table) in a remaining, reachable region; create one, delete "
@@ -146,23 +146,23 @@ import Topology
 
     /// Returns the tables that a region has, or in which others list it as a replica or voter.
     private func tables(involving region: String) async -> [String] {
-        await self.telemetry.changes.poll()
-        let tables = self.telemetry.changes.summary.regionStates.flatMap { account in
-            account.tables.filter {
-                account.name == region || $1.regions[region] != nil || $1.voters.contains(region)
+        await self.telemetry.replication.poll()
+        let tables = self.telemetry.replication.summary.regionStates.flatMap { regionState in
+            regionState.tables.filter {
+                regionState.name == region || $1.regions[region] != nil || $1.voters.contains(region)
             }.keys
         }
         return Set(tables).sorted()
     }
 
     private func removeRegion(_ region: String) async throws(ClusterError) {
-        guard let rank = self.cluster.membershipRecord.rank(of: region) else { return }
+        guard let rank = self.cluster.membershipRecord.rank(ofRegion: region) else { return }
         // No client may create a table between the last check and the removal.
         await self.processes.closeEndpoint(of: region)
         if await self.tables(involving: region).isEmpty {
             try await self.editor.removeNodes(self.processes.members.filter { $0.region == region }) {
                 membership in
-                if membership.regions[rank].state == .leaving { membership.retire(region) }
+                if membership.regions[rank].state == .leaving { membership.retireRegion(region) }
             }
         }
         guard !self.cluster.membershipRecord.regions[rank].isGone else {
@@ -172,13 +172,13 @@ import Topology
     }
 
     /// Returns a remaining, reachable region that has a complete replica of a table.
-    private func replicaRegion(of table: String, besides region: String, among: [String]? = nil) -> String?
+    private func findRegionWithReplica(of table: String, besides region: String, among: [String]? = nil) -> String?
     {
         self.cluster.membershipRecord.regions.first { other in
             guard other.state == .established, other.name != region,
                 among?.contains(other.name) ?? true,
-                let account = self.telemetry.changes.summary.state(of: other.name), account.isPresent,
-                let known = account.tables[table]
+                let regionState = self.telemetry.replication.summary.regionState(of: other.name), regionState.isResponding,
+                let known = regionState.tables[table]
             else { return false }
             return known.regions[other.name] != true
         }?.name

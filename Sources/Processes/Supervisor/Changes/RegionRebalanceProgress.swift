@@ -5,11 +5,11 @@ import Topology
 /// Tracks a region's actual and expected replica moves since a change began.
 struct RegionRebalanceProgress {
     let region: String
-    private let first: RingReport
-    private(set) var last: RingReport
+    private let initialReport: RingReport
+    private(set) var latestReport: RingReport
     /// The hash ring before the change.
     private let ring: HashRing
-    private(set) var expected: RingChange
+    private(set) var expected: RingChangeImpact
     /// Bytes received, by process ID, because each process counts from its own start.
     private var received: [Int32: UInt64] = [:]
 
@@ -17,10 +17,10 @@ struct RegionRebalanceProgress {
     /// change.
     init(_ region: String, _ report: RingReport, _ membership: ClusterMembership) {
         self.region = region
-        self.first = report
-        self.last = report
+        self.initialReport = report
+        self.latestReport = report
         self.ring = HashRing(membership.ringMembers(of: region, in: [.member, .leaving]))
-        self.expected = RingChange(
+        self.expected = RingChangeImpact(
             report.groups,
             from: self.ring,
             to: self.ring,
@@ -29,11 +29,11 @@ struct RegionRebalanceProgress {
     }
 
     /// Computes the expected moves for the nodes that remain in this membership.
-    mutating func setTarget(_ membership: ClusterMembership) {
+    mutating func setTargetMembership(_ membership: ClusterMembership) {
         let members = membership.ringMembers(of: self.region, in: [.joining, .member])
         guard !members.isEmpty else { return }
-        self.expected = RingChange(
-            self.first.groups,
+        self.expected = RingChangeImpact(
+            self.initialReport.groups,
             from: self.ring,
             to: HashRing(members),
             replicationFactor: membership.replicationFactor
@@ -42,7 +42,7 @@ struct RegionRebalanceProgress {
 
     mutating func update(with report: RingReport) {
         guard report.hasResponse else { return }
-        self.last = report
+        self.latestReport = report
         self.received.merge(Self.bytesReceived(in: report)) { $1 }
     }
 
@@ -50,22 +50,22 @@ struct RegionRebalanceProgress {
         Dictionary(report.responses.values.map { ($0.pid, $0.bytesReceived) }) { $1 }
     }
 
-    var moved: Int { max(0, self.last.movesDone - self.first.movesDone) }
+    var moved: Int { max(0, self.latestReport.movesDone - self.initialReport.movesDone) }
 
     /// The bytes copied to new replicas; this is a lower bound if a process was killed.
     var bytes: UInt64 {
-        let before = Self.bytesReceived(in: self.first)
+        let before = Self.bytesReceived(in: self.initialReport)
         return self.received.reduce(0) { $0 + $1.value - min($1.value, before[$1.key] ?? 0) }
     }
 
-    func replicasBefore(of node: Int) -> Int? { self.first.member(node)?.replicas }
+    func initialReplicaCount(of node: Int) -> Int? { self.initialReport.member(withID: node)?.replicas }
 
     var moves: ChangeStatus.Moves {
         ChangeStatus.Moves {
             ($0.region, $0.replicas) = (self.region, self.expected.replicas)
             ($0.byRing, $0.ideal) = (self.expected.moves, self.expected.ideal)
-            ($0.moved, $0.left, $0.bytes) = (self.moved, self.last.movesLeft, self.bytes)
-            $0.undone = max(0, self.last.movesUndone - self.first.movesUndone)
+            ($0.moved, $0.left, $0.bytes) = (self.moved, self.latestReport.movesLeft, self.bytes)
+            $0.undone = max(0, self.latestReport.movesUndone - self.initialReport.movesUndone)
         }
     }
 }

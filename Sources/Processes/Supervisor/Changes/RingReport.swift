@@ -20,7 +20,7 @@ struct RingReport {
     var hasResponse: Bool { self.latest != nil }
 
     /// Whether the catalog has adopted this membership version; if not, the report is stale.
-    func hasAdopted(_ version: UInt64) -> Bool {
+    func hasAdopted(membershipVersion version: UInt64) -> Bool {
         self.latest.map { $0.adoptedVersion >= version } ?? false
     }
 
@@ -31,7 +31,7 @@ struct RingReport {
     var movesLeft: Int { self.latest?.movesLeft ?? 0 }
 
     /// The nodes that block moves because the catalog's leader cannot reach them.
-    var awaited: [String] { self.responses.values.first(where: \.leadsCatalog)?.waitsFor ?? [] }
+    var blockingNodes: [String] { self.responses.values.first(where: \.leadsCatalog)?.waitsFor ?? [] }
 
     var hasLeader: Bool { self.responses.values.contains(where: \.leadsCatalog) }
 
@@ -51,28 +51,28 @@ struct RingReport {
         return max(usurped, lacking)
     }
 
-    func member(_ id: Int) -> NodeAPI.Ring.Member? { self.latest?.members.first { $0.id == id } }
+    func member(withID id: Int) -> NodeAPI.Ring.Member? { self.latest?.members.first { $0.id == id } }
 
     /// The placement of each group; empty unless requested with `withGroups`.
-    var groups: [PlacedGroup] {
+    var groups: [RaftGroupPlacement] {
         (self.latest?.groups ?? []).map { group in
-            PlacedGroup(token: group.token, nodes: group.nodes.map { NodeID($0) })
+            RaftGroupPlacement(token: group.token, nodes: group.nodes.map { NodeID($0) })
         }
     }
 }
 
 extension RingReport {
     /// Polls the running nodes of a region.
-    @MainLoop init(of region: String, in processes: Processes, withGroups: Bool = false) async {
+    @MainLoop init(of region: String, in processes: ClusterProcessManager, withGroups: Bool = false) async {
         let nodes = processes.nodes.filter { $0.region == region && $0.shouldRespond }
         let (route, body) = (
             NodeAPI.ring, NodeAPI.RingRequest { $0.groups = withGroups ? "all" : nil }
         )
         let results = await processes.cluster.http.sendAll(
-            nodes.map { route.request(body, port: $0.port, timeoutMilliseconds: 1_000) }
+            nodes.map { route.makeRequest(body, port: $0.port, timeoutMilliseconds: 1_000) }
         )
         var responses: [Int: NodeAPI.Ring] = [:]
-        for (node, result) in zip(nodes, results) { responses[node.index] = route.response(result) }
+        for (node, result) in zip(nodes, results) { responses[node.index] = route.decodeResponse(result) }
         self.init(responses)
     }
 }

@@ -6,9 +6,9 @@ import Glibc
 
 /// Starts `atoll up` again in a session of its own and waits until it serves.
 enum DetachedLauncher {
-    static func run(
-        _ options: SupervisorOptions,
-        _ console: Console
+    static func launch(
+        options: SupervisorOptions,
+        console: Console
     ) throws(ClusterError) -> Int32 {
         let directory = ClusterDirectory(cluster: options.cluster)
         do throws(FileError) {
@@ -25,7 +25,7 @@ enum DetachedLauncher {
             output: log,
             shared: options.lock.file
         )
-        let state = try MainLoop.run { loop in await self.wait(for: child, directory, loop) }
+        let state = try MainLoop.run { loop in await self.spawnAndAwaitReady(child, directory: directory, loop: loop) }
         let text = (try? Files.read(directory.supervisorLog)) ?? []
         let output = String(decoding: text, as: UTF8.self)
         guard let state else {
@@ -47,10 +47,10 @@ enum DetachedLauncher {
     }
 
     /// Returns the new supervisor's state once it is ready, or nil if it exits first.
-    @MainLoop private static func wait(
-        for command: ChildProcess.Command,
-        _ directory: ClusterDirectory,
-        _ loop: EventLoop
+    @MainLoop private static func spawnAndAwaitReady(
+        _ command: ChildProcess.Command,
+        directory: ClusterDirectory,
+        loop: EventLoop
     ) async -> ClusterState? {
         // An interrupted start must not leave a cluster running unnoticed, so the signal handlers
         // are installed before the spawn.

@@ -9,21 +9,21 @@ import Topology
 /// Completes the recorded history when the cluster stops.
 @MainLoop struct HistoryFinalizer {
     let telemetry: Telemetry
-    private var processes: Processes { self.telemetry.processes }
+    private var processes: ClusterProcessManager { self.telemetry.processes }
     private var cluster: ClusterContext { self.telemetry.cluster }
 
     /// Rejects new requests, records the final states if replicas converge, and prints a summary.
     func endHistory() async {
         guard self.cluster.options.recording != nil, self.cluster.phase == .ready else { return }
         await self.closeEndpoints()
-        self.cluster.run.historyGap = await self.waitForConvergence()
-        if let reason = self.cluster.run.historyGap {
+        self.cluster.runState.historyGap = await self.waitForConvergence()
+        if let reason = self.cluster.runState.historyGap {
             // "atoll history check" looks for a note that begins like this.
             let text = "without final states: \(reason)"
             self.cluster.logLine("the history ends " + text)
             await self.processes.annotateHistory(kind: "note", text: text)
         } else {
-            _ = await self.processes.poll(NodeAPI.logFinalStates, timeoutMilliseconds: 10_000)
+            _ = await self.processes.pollNodes(NodeAPI.logFinalStates, timeoutMilliseconds: 10_000)
         }
         await self.printSummary()
     }
@@ -45,11 +45,11 @@ import Topology
         let deadline = self.cluster.loop.now + Self.convergenceTimeout
         let all = Set(self.cluster.regionNames)
         while true {
-            let report = await self.telemetry.compare(ComparisonRequest(regions: all, wait: 0))
+            let report = await self.telemetry.compareRegions(ComparisonRequest(regions: all, wait: 0))
             var reason: String?
             if !report.drained {
                 let missing = Int(clamping: report.backlogChanges)
-                reason = DisplayFormat.count(missing, "change") + " not yet replicated"
+                reason = DisplayFormat.pluralize(missing, "change") + " not yet replicated"
             } else if report.result == .different {
                 reason = "the regions differ"
             } else if !report.equal {
@@ -66,7 +66,7 @@ import Topology
     /// Whether all replicas of each partition have applied the same log index.
     private func replicasAreCaughtUp() async -> Bool {
         var applied: [String: UInt64] = [:]
-        for (index, response) in await self.processes.poll(NodeAPI.status).enumerated() {
+        for (index, response) in await self.processes.pollNodes(NodeAPI.status).enumerated() {
             for table in response?.tables ?? [] {
                 // A node also reports the partitions of which it has no replica.
                 for partition in table.partitions where partition.role != "none" {
@@ -84,7 +84,7 @@ import Topology
     /// Prints how many operations were recorded, or why the history is incomplete.
     private func printSummary() async {
         guard let recording = self.cluster.options.recording else { return }
-        let status = await self.processes.gateway.poll()
+        let status = await self.processes.gateway.pollGateway()
         let failure = self.processes.gateway.historyFailure
         guard let status, status.history != nil || failure != nil else {
             self.cluster.logLine(
@@ -94,7 +94,7 @@ import Topology
             return
         }
         var errors = [failure ?? status.history?.error].compactMap { $0 }
-        for response in await self.processes.poll(NodeAPI.status) {
+        for response in await self.processes.pollNodes(NodeAPI.status) {
             if let error = response?.applyLogError { errors.append(error) }
         }
         for error in errors {
@@ -104,7 +104,7 @@ import Topology
         }
         guard errors.isEmpty else { return }
         self.cluster.logLine(
-            DisplayFormat.count(Int(clamping: status.history?.operations ?? 0), "operation")
+            DisplayFormat.pluralize(Int(clamping: status.history?.operations ?? 0), "operation")
                 + " recorded in \(recording.path)"
         )
         self.cluster.logLine(

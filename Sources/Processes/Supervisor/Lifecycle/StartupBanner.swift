@@ -14,9 +14,9 @@ import UserText
 /// Prints the endpoints and round trips once the cluster serves.
 @MainLoop struct StartupBanner {
     let faults: FaultController
-    let remote: RemoteAPI?
+    let remote: RemoteAPISettings?
     private var telemetry: Telemetry { self.faults.telemetry }
-    private var processes: Processes { self.faults.processes }
+    private var processes: ClusterProcessManager { self.faults.processes }
     private var cluster: ClusterContext { self.faults.cluster }
 
     /// The configured and the measured round trip between two regions.
@@ -26,7 +26,7 @@ import UserText
         var configured: Nanoseconds
         var measured: Nanoseconds?
         /// The real network's share of the round trip between hosts.
-        var distance: Nanoseconds?
+        var realLatency: Nanoseconds?
         var isAsConfigured: Bool
     }
 
@@ -72,26 +72,26 @@ import UserText
         return (self.caCertificatePath.map { "export AWS_CA_BUNDLE=\($0)\n        " } ?? "") + keys
     }
 
-    func announce() async {
+    func printBanner() async {
         let trips = await self.measureRoundTrips()
         self.cluster.logLine(self.endpointTable)
-        if let hosts = self.processes.hosts?.status(self.processes.nodes) {
+        if let hosts = self.processes.hosts?.hostStatuses(of: self.processes.nodes) {
             self.cluster.logLine(
-                String(HostView(hosts, self.cluster.style).text(indent: 2).dropLast())
+                String(HostStatusView(hosts, self.cluster.style).render(indent: 2).dropLast())
             )
         }
-        let dax = DaxTables(
+        let dax = DaxStatusView(
             clusters: self.processes.dax.clusters.map(\.status),
             style: self.cluster.style
         ).endpoints
         if !dax.isEmpty { self.cluster.logLine(String(dax.dropLast())) }
-        if let status = await self.processes.routes.routing() {
-            let endpoints = RouteView(status, self.cluster.style).endpoints
+        if let status = await self.processes.routes.fetchRouting() {
+            let endpoints = GlobalEndpointView(status, self.cluster.style).endpoints
             for line in endpoints.split(separator: "\n") { self.cluster.logLine("  " + line) }
         }
         self.printAccessSummary()
         for line in self.cluster.topology.modeLines { self.cluster.logLine("  " + line) }
-        if !trips.isEmpty { self.cluster.logLine(self.roundTripText(trips)) }
+        if !trips.isEmpty { self.cluster.logLine(self.formatRoundTrips(trips)) }
         if let traces = self.cluster.options.traces {
             self.cluster.logLine(
                 "  sending traces to \(traces.address): sampling \(traces.shareText) of requests, "
@@ -101,8 +101,8 @@ import UserText
         let delay = self.cluster.topology.replication
         if !delay.isNone {
             self.cluster.logLine(
-                "  added replication lag: \(Quantity.text(nanoseconds: delay.delay)) to "
-                    + "\(Quantity.text(nanoseconds: delay.longest))"
+                "  added replication lag: \(Quantity.format(nanoseconds: delay.delay)) to "
+                    + "\(Quantity.format(nanoseconds: delay.longest))"
             )
         }
         let home = self.cluster.topology.region(self.cluster.topology.defaultRegion).name
@@ -134,11 +134,11 @@ import UserText
             let end = "\(self.stopCommand) heals all faults and leaves the nodes running"
             return self.cluster.logLine(self.cluster.style.dim("  attached after \(elapsed); \(end)"))
         }
-        let contents = self.cluster.options.admission.startsFresh ? ", empty" : ""
+        let contents = self.cluster.options.startupPlan.startsFresh ? ", empty" : ""
         let damaged = self.processes.nodes.filter(\.hasCorruptData).map(\.name)
         let missing =
             damaged.isEmpty
-            ? "" : self.cluster.style.red(" without \(NameList.text(damaged, max: 8))")
+            ? "" : self.cluster.style.red(" without \(NameList.format(damaged, max: 8))")
         self.cluster.logLine(
             self.cluster.style.dim(
                 "  ready after \(elapsed)\(contents)\(missing); "
@@ -157,24 +157,24 @@ import UserText
     /// Prints how to add a table replica to each new, empty region.
     private func printNewRegionHints() async {
         let served = self.cluster.membershipRecord.regions.filter { !$0.awaitedTables.isEmpty }.map(\.name)
-        let joining = self.cluster.options.admission.joining.filter { !served.contains($0) }
+        let joining = self.cluster.options.startupPlan.joining.filter { !served.contains($0) }
         guard !joining.isEmpty else { return }
-        await self.telemetry.changes.poll()
+        await self.telemetry.replication.poll()
         let regions = self.cluster.regionNames.filter {
-            !self.cluster.options.admission.joining.contains($0)
+            !self.cluster.options.startupPlan.joining.contains($0)
         }
         // An MRSC table cannot gain a replica.
-        let strong = Set(self.telemetry.changes.summary.strongTables.map(\.name))
+        let strong = Set(self.telemetry.replication.summary.strongTables.map(\.name))
         let donor = regions.lazy.map { region in
             (
                 region,
-                self.telemetry.changes.summary.tableNames(in: region).filter { !strong.contains($0) }
+                self.telemetry.replication.summary.tableNames(in: region).filter { !strong.contains($0) }
             )
         }.first { !$0.1.isEmpty }
         for region in joining {
             self.cluster.logLine(
                 "  \(region) is new and has no tables yet; to add a replica:\n        "
-                    + ReplicaHint.command(
+                    + AddReplicaSuggestion.awsCommandLine(
                         to: region,
                         from: donor?.0 ?? regions[0],
                         table: donor?.1.first ?? "TABLE"
@@ -184,7 +184,7 @@ import UserText
     }
 
     private var endpointTable: String {
-        func count(_ nodes: [NodeProcess]) -> TableCell {
+        func readyCountCell(_ nodes: [NodeProcess]) -> TableCell {
             let ready = nodes.count { $0.condition == .ready }
             return ready == nodes.count
                 ? .number("\(ready)") : .warningNumber("\(ready) of \(nodes.count)")
@@ -193,7 +193,7 @@ import UserText
         table.addRow([
             .plain("any (from signature)"),
             .plain("\(self.cluster.scheme)://127.0.0.1:\(self.cluster.ports.gateway)"),
-            count(self.processes.members), .plain(""),
+            readyCountCell(self.processes.members), .plain(""),
         ])
         for region in self.cluster.topology.presentRegions {
             table.addRow([
@@ -202,14 +202,14 @@ import UserText
                     "\(self.cluster.scheme)://127.0.0.1:"
                         + "\(self.cluster.ports.regions[Int(region.id.rank)])"
                 ),
-                count(self.processes.members.filter { $0.region == region.name }),
+                readyCountCell(self.processes.members.filter { $0.region == region.name }),
                 .plain(region.zones.joined(separator: " ")),
             ])
         }
         return String(table.rendered(self.cluster.style).dropLast())
     }
 
-    private func firstRunning(in region: Int) -> Int {
+    private func firstRunningNode(in region: Int) -> Int {
         let members = self.cluster.topology.regions[region].nodes.map { Int($0.index) }
         return members.first { self.processes.nodes[$0].shouldRespond } ?? members[0]
     }
@@ -225,26 +225,26 @@ import UserText
         }
         let links = pairs.map { pair in
             DirectedLink(
-                from: self.firstRunning(in: pair.from),
-                to: self.firstRunning(in: pair.to)
+                from: self.firstRunningNode(in: pair.from),
+                to: self.firstRunningNode(in: pair.to)
             )
         }
         let deadline = self.cluster.loop.now + 2_000_000_000
         while true {
-            let probes = await self.faults.probes.probe(
-                links.map { ($0, self.processes.plan.expectation($0)) },
+            let probes = await self.faults.probes.probeLinks(
+                links.map { ($0, self.processes.plan.linkExpectation(for: $0)) },
                 count: 3
             )
             let trips = pairs.indices.map { index in
                 let probe = probes[index]
-                let expectation = self.processes.plan.expectation(links[index])
+                let expectation = self.processes.plan.linkExpectation(for: links[index])
                 return RoundTrip(
                     from: self.cluster.topology.regions[pairs[index].from].name,
                     to: self.cluster.topology.regions[pairs[index].to].name,
                     configured: expectation.roundTrip,
                     measured: probe?.roundTripMedian,
-                    distance: probe?.distance,
-                    isAsConfigured: probe.map(expectation.accepts) ?? false
+                    realLatency: probe?.realLatency,
+                    isAsConfigured: probe.map(expectation.matchesProbe) ?? false
                 )
             }
             if trips.allSatisfy(\.isAsConfigured) || self.cluster.loop.now > deadline { return trips }
@@ -252,24 +252,24 @@ import UserText
         }
     }
 
-    private func roundTripText(_ trips: [RoundTrip]) -> String {
+    private func formatRoundTrips(_ trips: [RoundTrip]) -> String {
         let wrong = trips.filter { !$0.isAsConfigured }
         guard trips.count <= 10 else {
             // Too many pairs to list; `atoll topology show` has the configured values.
-            let list = wrong.map { "\n  " + self.cluster.style.red("✗ ") + self.text($0) }
+            let list = wrong.map { "\n  " + self.cluster.style.red("✗ ") + self.formatRoundTrip($0) }
             return "  round trips measured: \(trips.count - wrong.count) of \(trips.count) pairs "
                 + "as configured" + list.joined()
         }
         let lines = trips.map { trip in
-            (trip.isAsConfigured ? "" : self.cluster.style.red("✗ ")) + self.text(trip)
+            (trip.isAsConfigured ? "" : self.cluster.style.red("✗ ")) + self.formatRoundTrip(trip)
         }
         return "  round trips measured: " + lines.joined(separator: "\n                        ")
     }
 
-    private func text(_ trip: RoundTrip) -> String {
+    private func formatRoundTrip(_ trip: RoundTrip) -> String {
         let measured = trip.measured.map(DisplayFormat.milliseconds) ?? "no answer"
         let real =
-            trip.distance.map { ", plus \(DisplayFormat.milliseconds($0)) real network latency" } ?? ""
+            trip.realLatency.map { ", plus \(DisplayFormat.milliseconds($0)) real network latency" } ?? ""
         return "\(trip.from) ⇄ \(trip.to) \(measured) (configured "
             + "\(DisplayFormat.milliseconds(trip.configured))\(real))"
     }

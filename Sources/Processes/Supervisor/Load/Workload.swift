@@ -15,8 +15,8 @@ struct Workload {
     /// `description` is the table's, from DescribeTable.
     init(_ description: JSONValue, readPercent: Int, hotPercent: Int) {
         self.table = description["TableName"]?.string ?? ""
-        self.keys = description.list("KeySchema").map { key in
-            let definition = description.list("AttributeDefinitions").first {
+        self.keys = description.arrayMember("KeySchema").map { key in
+            let definition = description.arrayMember("AttributeDefinitions").first {
                 $0["AttributeName"] == key["AttributeName"]
             }
             return (key["AttributeName"]?.string ?? "", definition?["AttributeType"]?.string ?? "S")
@@ -27,20 +27,20 @@ struct Workload {
     /// The partition key that all regions share, unless it is binary.
     var hotKey: String? {
         guard self.hotPercent > 0, let type = self.keys.first?.type, type != "B" else { return nil }
-        return Self.text(0, type: type)
+        return Self.makeKeyValue(id: 0, type: type)
     }
 
     /// Generates a request; each region has its own keys, so only the hot key causes conflicts.
-    func request(inRegion number: Int) -> (isRead: Bool, body: JSONValue) {
+    func makeRandomRequest(inRegion number: Int) -> (isRead: Bool, body: JSONValue) {
         let isHot = Int.random(in: 0..<100) < self.hotPercent
         let id = isHot ? 0 : number * Self.keysPerRegion + .random(in: 1...Self.keysPerRegion)
         var item = JSONValue.object(
             self.keys.map {
-                .init($0.name, .object([.init($0.type, .string(Self.text(id, type: $0.type)))]))
+                .init($0.name, .object([.init($0.type, .string(Self.makeKeyValue(id: id, type: $0.type)))]))
             }
         )
         var body: JSONValue = ["TableName": .string(self.table)]
-        if Int.random(in: 0..<100) < self.readPercent { return (true, body.adding(["Key": item])) }
+        if Int.random(in: 0..<100) < self.readPercent { return (true, body.addingMembers(["Key": item])) }
         item[Self.marker] = ["N": .string("\(Int.random(in: 0..<1_000_000))")]
         if self.table != Self.ownTable {
             body["ConditionExpression"] = .string(
@@ -48,10 +48,10 @@ struct Workload {
             )
             body["ExpressionAttributeNames"] = ["#key": .string(self.keys[0].name)]
         }
-        return (false, body.adding(["Item": item]))
+        return (false, body.addingMembers(["Item": item]))
     }
 
-    private static func text(_ id: Int, type: String) -> String {
+    private static func makeKeyValue(id: Int, type: String) -> String {
         switch type {
         case "N": "\(-1 - id)"
         // Any twelve letters and digits are valid base64.

@@ -16,13 +16,13 @@ import UserText
     let partitions: PartitionAdminController
     private var cluster: ClusterContext { self.partitions.processes.cluster }
 
-    func ring(_ filter: SupervisorAPI.TableFilter) async throws(APIError) -> SupervisorAPI.Ring {
+    func reportHashRing(_ filter: SupervisorAPI.TableFilter) async throws(APIError) -> SupervisorAPI.Ring {
         let region = filter.region ?? self.cluster.regionNames[0]
-        try self.cluster.check(regions: [region])
-        let report = await self.partitions.poll(table: filter.table, region: region).first
+        try self.cluster.validateRegions([region])
+        let report = await self.partitions.pollPartitions(table: filter.table, region: region).first
         let tables = report?.latest == nil ? nil : report?.listing
         if let table = filter.table, tables?.isEmpty == true {
-            throw PartitionAdminController.tableNotFound(table, in: region)
+            throw PartitionAdminController.tableNotFoundError(table, in: region)
         }
         var (replicas, leads) = ([String: Int](), [String?: Int]())
         for partition in (tables ?? []).flatMap(\.partitions) {
@@ -30,7 +30,7 @@ import UserText
             leads[partition.leader, default: 0] += 1
         }
         let shares = HashRing(self.cluster.membershipRecord.ringMembers(of: region, in: [.joining, .member]))
-            .ownership()
+            .ownershipShares()
         var ring = SupervisorAPI.Ring {
             ($0.region, $0.tables, $0.limits) = (region, tables, report?.latest?.limits)
         }
@@ -39,7 +39,7 @@ import UserText
             (node.name, node.zone) = (process.name, process.node.zone)
             node.state =
                 report?.responders.contains(process.name) == true
-                ? "up" : process.state(report: nil).text
+                ? "up" : process.makeNodeState(report: nil).text
             node.membership = self.cluster.memberState(of: process).rawValue
             node.partsPerMillion =
                 shares.first { Int($0.node.index) == process.index }?.partsPerMillion ?? 0
@@ -51,7 +51,7 @@ import UserText
         return ring
     }
 
-    func locate(_ request: SupervisorAPI.LocateRequest) async throws(APIError)
+    func locateKey(_ request: SupervisorAPI.LocateRequest) async throws(APIError)
         -> SupervisorAPI.Location
     {
         guard (1...Self.keyBytesMax).contains(request.key.utf8.count),
@@ -62,7 +62,7 @@ import UserText
         var location = SupervisorAPI.Location {
             ($0.table, $0.index, $0.key) = (request.table, request.index, request.key)
         }
-        for report in await self.partitions.poll(
+        for report in await self.partitions.pollPartitions(
             table: request.table,
             region: nil,
             key: request.key
@@ -101,6 +101,6 @@ import UserText
             throw APIError(503, "no node in \(region) responds", hint: "See atoll status.")
         }
         let name = request.table + (request.index.map { " with the global index " + $0 } ?? "")
-        throw PartitionAdminController.tableNotFound(Escape.terminal(name), in: nil)
+        throw PartitionAdminController.tableNotFoundError(Escape.terminal(name), in: nil)
     }
 }

@@ -14,26 +14,26 @@ extension Supervisor {
         }
         router.add(SupervisorAPI.planChange, invalid: conflict) {
             (spec, _) async throws(APIError) in
-            try await self.changes.submit(spec, isDryRun: true)
+            try await self.changes.submitChange(spec, isDryRun: true)
         }
         router.add(SupervisorAPI.startChange, invalid: conflict) {
             (spec, _) async throws(APIError) in
-            try await self.changes.submit(spec, isDryRun: false)
+            try await self.changes.submitChange(spec, isDryRun: false)
         }
         router.add(SupervisorAPI.saveSnapshot) { (request, _) async throws(APIError) in
-            try await snapshots.save(request)
+            try await snapshots.saveSnapshot(request)
         }
         router.add(SupervisorAPI.loadSnapshot) { (request, _) throws(APIError) in
-            try snapshots.load(request)
+            try snapshots.loadSnapshot(request)
         }
         router.add(SupervisorAPI.upgrade, invalid: conflict) {
             (request, http) async throws(APIError) in
-            try await upgrade.perform(request, isWanted: http.isClientWaiting)
+            try await upgrade.handleRequest(request, isWanted: http.isClientWaiting)
         }
         router.add(SupervisorAPI.shutdown) { _, _ in
             // The delay lets the response go out before the port closes.
-            self.cluster.loop.timer(afterNanoseconds: 10_000_000) {
-                self.cluster.run.stopping.open()
+            self.cluster.loop.startTimer(afterNanoseconds: 10_000_000) {
+                self.cluster.runState.stopping.open()
             }
             return SupervisorAPI.Shutdown()
         }

@@ -14,9 +14,9 @@ extension Supervisor {
                 $0.metricBytes = self.services.monitoring.metricBytes
             }
         }
-        router.add(SupervisorAPI.createSample) { _, _ in await self.timeline.sampler.createSampleItem() }
+        router.add(SupervisorAPI.createSample) { _, _ in await self.timeline.sampler.createDemoItem() }
         router.add(SupervisorAPI.writeSample) { (request, _) async throws(APIError) in
-            try await self.timeline.writeSample(request)
+            try await self.timeline.writeDemoItem(request)
         }
         router.add(SupervisorAPI.showExperiment) { (experiment, _) async throws(APIError) in
             guard self.timeline.sampler.updateExperiment(experiment) else {

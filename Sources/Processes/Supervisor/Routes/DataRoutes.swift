@@ -22,33 +22,33 @@ extension Supervisor {
 
     func addDataRoutes(to router: inout Router) {
         let telemetry = self.telemetry
-        router.add(SupervisorAPI.tables) { _, _ in await telemetry.tables() }
+        router.add(SupervisorAPI.tables) { _, _ in await telemetry.listTables() }
         router.add(SupervisorAPI.item) { (request, _) async throws(APIError) in
-            try await telemetry.item(request)
+            try await telemetry.inspectItem(request)
         }
         router.add(SupervisorAPI.dynamoDB) { (request, _) async throws(APIError) in
-            try await self.send(request)
+            try await self.sendDynamoDBRequest(request)
         }
         router.add(SupervisorAPI.deleteStoryTable) { (request, _) async throws(APIError) in
-            try await self.delete(request)
+            try await self.deleteDemoTable(request)
             return Acknowledgment()
         }
         router.add(SupervisorAPI.requests) { (query, _) async throws(APIError) in
-            try await telemetry.requests(query)
+            try await telemetry.fetchRequestLog(query)
         }
         router.add(SupervisorAPI.requestMetrics) { (query, _) async throws(APIError) in
-            try await telemetry.requestMetrics(query)
+            try await telemetry.fetchRequestMetrics(query)
         }
     }
 
     /// Sends an operation through the gateway, so that histories and the audit log include it.
     ///
     /// Like Atoll's commands, it needs no signature, and no policy applies to it.
-    func send(_ request: SupervisorAPI.DynamoDBRequest) async throws(APIError)
+    func sendDynamoDBRequest(_ request: SupervisorAPI.DynamoDBRequest) async throws(APIError)
         -> SupervisorAPI.DynamoDBResponse
     {
         let cluster = self.cluster
-        try cluster.check(regions: [request.region])
+        try cluster.validateRegions([request.region])
         guard Self.operations.contains(request.operation) else {
             throw APIError(
                 400,
@@ -62,7 +62,7 @@ extension Supervisor {
             port: cluster.ports.gateway
         )
         if request.viaDax {
-            let caches = await self.processes.dax.status()
+            let caches = await self.processes.dax.fetchClusterStatuses()
             guard let cache = caches.first(where: { $0.region == request.region }) else {
                 throw APIError(
                     404,
@@ -80,7 +80,7 @@ extension Supervisor {
             query.port = cluster.ports.regions[Int(region.id.rank)]
         }
         let start = cluster.loop.now
-        let result = await cluster.http.dynamoDB([query])[0]
+        let result = await cluster.http.callDynamoDB([query])[0]
         return .init {
             $0.latencyUs = (cluster.loop.now - start) / 1_000
             switch result {

@@ -17,7 +17,7 @@ extension Supervisor {
     private static let demoCleanupSeconds: UInt64 = 60
 
     /// Returns when none of the regions has the table.
-    func delete(_ demo: SupervisorAPI.StoryTable) async throws(APIError) {
+    func deleteDemoTable(_ demo: SupervisorAPI.StoryTable) async throws(APIError) {
         guard demo.table.hasPrefix(Self.demoPrefix) || demo.table.hasPrefix(Self.formerDemoPrefix),
             !demo.regions.isEmpty, Set(demo.regions).count == demo.regions.count
         else {
@@ -27,7 +27,7 @@ extension Supervisor {
                 hint: "Delete other tables with DeleteTable."
             )
         }
-        try self.cluster.check(regions: demo.regions)
+        try self.cluster.validateRegions(demo.regions)
         // This fails if there is no cache, and then there is nothing to flush.
         _ = try? await self.telemetry.cacheController.flush(.init { $0.table = demo.table })
         let loop = self.cluster.loop
@@ -55,7 +55,7 @@ extension Supervisor {
         {
             var input = input
             input["TableName"] = .string(demo.table)
-            return try await self.send(
+            return try await self.sendDynamoDBRequest(
                 .init { ($0.region, $0.operation, $0.request) = (region, operation, input) }
             )
         }

@@ -6,35 +6,35 @@ extension Supervisor {
     func addFaultRoutes(to router: inout Router) {
         let faults = self.faults
         router.add(SupervisorAPI.faults) { _, _ in
-            await faults.refreshHits()
-            return FaultList { $0.faults = faults.list }
+            await faults.refreshRuleHitCounts()
+            return FaultList { $0.faults = faults.activeFaults }
         }
         router.add(SupervisorAPI.fault) { (request, _) async throws(APIError) in
-            try await faults.status(of: request.id)
+            try await faults.faultStatus(of: request.id)
         }
-        router.add(SupervisorAPI.injectFault, invalid: Self.invalidFault) {
+        router.add(SupervisorAPI.injectFault, invalid: Self.invalidFaultError) {
             (request, http) async throws(APIError) in
-            try await faults.inject(request, isWanted: http.isClientWaiting)
+            try await faults.injectFault(request, isWanted: http.isClientWaiting)
         }
         for route in [SupervisorAPI.heal, SupervisorAPI.healFault] {
             router.add(route) { (request, _) async throws(APIError) in
                 guard let id = request.id else { return try await faults.healAll() }
-                return try await faults.heal(id: id)
+                return try await faults.healFault(id: id)
             }
         }
         router.add(SupervisorAPI.healAll) { (_, _) async throws(APIError) in
             try await faults.healAll()
         }
         router.add(SupervisorAPI.pending) { (request, _) async throws(APIError) in
-            try await PendingChangesController(faults).list(request)
+            try await PendingChangesController(faults).listChanges(request)
         }
         router.add(SupervisorAPI.deliver) { (request, _) async throws(APIError) in
-            try await PendingChangesController(faults).deliver(request)
+            try await PendingChangesController(faults).deliverChanges(request)
         }
     }
 
     /// Reports an invalid field like any other reason that a fault cannot start.
-    private static func invalidFault(_ error: APIError) -> APIError {
+    private static func invalidFaultError(from error: APIError) -> APIError {
         guard !error.message.hasPrefix("the body") else { return error }
         let hint = "GET /v1/openapi.json describes the fields of each fault."
         return APIError(409, error.message, hint: hint, details: FaultFailure())

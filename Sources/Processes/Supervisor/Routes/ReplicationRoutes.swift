@@ -5,7 +5,7 @@ import Telemetry
 
 extension Supervisor {
     func addReplicationRoutes(to router: inout Router) {
-        router.add(SupervisorAPI.lag) { _, _ in await self.telemetry.lag() }
+        router.add(SupervisorAPI.lag) { _, _ in await self.telemetry.replicationLag() }
         router.add(SupervisorAPI.indexLag) { _, _ in await self.telemetry.indexLag() }
         router.add(SupervisorAPI.conflicts) { request, _ in
             await self.telemetry.latestConflicts(request)
@@ -13,28 +13,28 @@ extension Supervisor {
         router.add(SupervisorAPI.conflict) { (request, _) async throws(APIError) in
             try await self.telemetry.conflicts.conflict(withID: request.id)
         }
-        router.add(SupervisorAPI.transactions) { _, _ in await self.telemetry.transactions() }
+        router.add(SupervisorAPI.transactions) { _, _ in await self.telemetry.reportTransactions() }
         for (route, isVerify) in [(SupervisorAPI.diff, false), (SupervisorAPI.verify, true)] {
             router.add(route) { (request, _) async throws(APIError) in
-                try await self.diff(request, isVerify: isVerify)
+                try await self.compareRegions(request, isVerify: isVerify)
             }
         }
         router.add(SupervisorAPI.streams) { request, _ in
-            await self.telemetry.streams().report(of: request.table)
+            await self.telemetry.pollStreams().makeReport(of: request.table)
         }
         router.add(SupervisorAPI.rollShards) { (request, _) async throws(APIError) in
-            try await self.telemetry.rollShards(request)
+            try await self.telemetry.rollOverShards(request)
         }
-        router.add(SupervisorAPI.triggers) { _, _ in await self.telemetry.triggers() }
+        router.add(SupervisorAPI.triggers) { _, _ in await self.telemetry.reportTriggers() }
     }
 
-    private func diff(_ request: SupervisorAPI.DiffRequest, isVerify: Bool) async throws(APIError)
+    private func compareRegions(_ request: SupervisorAPI.DiffRequest, isVerify: Bool) async throws(APIError)
         -> SupervisorAPI.Diff
     {
         let among = request.among?.split(separator: ",").map(String.init)
-        if let among { try self.cluster.check(regions: among) }
+        if let among { try self.cluster.validateRegions(among) }
         let wait = request.waitMs ?? (isVerify ? 0 : nil)
-        let report = await self.telemetry.compare(
+        let report = await self.telemetry.compareRegions(
             ComparisonRequest(
                 table: request.table,
                 regions: Set(among ?? self.cluster.regionNames),

@@ -5,12 +5,12 @@ import Telemetry
 extension Supervisor {
     func addRingRoutes(to router: inout Router) {
         let reporter = RingReporter(partitions: self.telemetry.partitions)
-        let load = LoadController(self.processes)
+        let load = TrafficGenerator(self.processes)
         router.add(SupervisorAPI.ring) { (filter, _) async throws(APIError) in
-            try await reporter.ring(filter)
+            try await reporter.reportHashRing(filter)
         }
         router.add(SupervisorAPI.locate) { (request, _) async throws(APIError) in
-            try await reporter.locate(request)
+            try await reporter.locateKey(request)
         }
         router.add(SupervisorAPI.load) { _, _ in load.status }
         router.add(SupervisorAPI.startLoad) { (request, _) async throws(APIError) in

@@ -4,12 +4,12 @@ import ControlServer
 
 extension Supervisor {
     func addServiceRoutes(to router: inout Router) {
-        router.add(SupervisorAPI.alarms) { _, _ in self.services.alarms.list() }
+        router.add(SupervisorAPI.alarms) { _, _ in self.services.alarms.listAlarms() }
         router.add(SupervisorAPI.routeAlarms) { (request, _) async throws(APIError) in
             try self.services.alarms.setRoute(request)
         }
         router.add(SupervisorAPI.backups) { (request, _) async throws(APIError) in
-            try self.services.backups.report(request)
+            try self.services.backups.listBackups(request)
         }
     }
 }

@@ -13,9 +13,9 @@ import Timeline
 /// Serves the control port: the dashboard, Prometheus, the hosted services and the control API.
 extension Supervisor {
     func respond(to request: ControlRequest, router: Router) async -> ServerResponse {
-        if !request.isRemote, let page = self.dashboardPage(request) { return page }
+        if !request.isRemote, let page = self.serveDashboardPage(request) { return page }
         if request.method != .get, self.processes.hosts != nil,
-            let error = AttachedLimits.rejection(of: request.path)
+            let error = MultiHostRestrictions.unsupportedError(forPath: request.path)
         {
             return .control(ControlResponse(error.status, error.json))
         }
@@ -26,10 +26,10 @@ extension Supervisor {
 
     func makeRouter() -> Router {
         var router = Router()
-        router.addDescription()
+        router.addDocumentationRoutes()
         self.addStatusRoutes(to: &router)
         self.addFaultRoutes(to: &router)
-        self.addFaultParser(to: &router)
+        self.addFaultParsingRoute(to: &router)
         self.addReplicationRoutes(to: &router)
         self.addTableRoutes(to: &router)
         self.addRingRoutes(to: &router)
@@ -37,7 +37,7 @@ extension Supervisor {
         self.addClusterRoutes(to: &router)
         self.addServiceRoutes(to: &router)
         self.addDashboardRoutes(to: &router)
-        self.addRawRoutes(to: &router)
+        self.addUntypedRoutes(to: &router)
         Self.allowRemoteChanges(in: &router)
         return router
     }
@@ -58,14 +58,14 @@ extension Supervisor {
         router.allowRemote(SupervisorAPI.collectUsage)
     }
 
-    private func dashboardPage(_ request: ControlRequest) -> ServerResponse? {
+    private func serveDashboardPage(_ request: ControlRequest) -> ServerResponse? {
         if request.method == .get, request.path == "/page/demos.json" {
             return .file(DemoFiles.catalog.serialized(), .json)
         }
-        return self.timeline.serveDashboard(request, token: self.server?.pageGuard.token ?? "")
+        return self.timeline.serveDashboard(request, token: self.server?.crossOriginGuard.token ?? "")
     }
 
-    private func addFaultParser(to router: inout Router) {
+    private func addFaultParsingRoute(to router: inout Router) {
         let parse = self.parseFault
         router.add(Routes.parseFault) { (request, _) async throws(APIError) in
             do throws(ClusterError) {
@@ -77,20 +77,20 @@ extension Supervisor {
     }
 
     /// Adds the routes whose responses are not messages.
-    private func addRawRoutes(to router: inout Router) {
-        router.addRaw(Routes.metrics, mediaType: "text/plain") { _ in
-            .file(Array(await self.reporter.scrape().text.utf8), .text)
+    private func addUntypedRoutes(to router: inout Router) {
+        router.addRawRoute(Routes.metrics, mediaType: "text/plain") { _ in
+            .file(Array(await self.reporter.collectMetrics().text.utf8), .text)
         }
-        router.addRaw(Route<NoParameters, JSONValue>(.post, AWSServiceRouter.path, "")) {
+        router.addRawRoute(Route<NoParameters, JSONValue>(.post, AWSServiceRouter.path, "")) {
             .service(await self.services.respond(to: $0))
         }
         let page: @MainLoop (ControlRequest) async -> ServerResponse = {
-            guard let page = self.dashboardPage($0) else { preconditionFailure("no page at \($0.path)") }
+            guard let page = self.serveDashboardPage($0) else { preconditionFailure("no page at \($0.path)") }
             return page
         }
-        router.addRaw(SupervisorAPI.timeline, handler: page)
-        router.addRaw(Routes.liveTimeline, mediaType: "text/event-stream", handler: page)
-        router.addRaw(Routes.timelinePage, mediaType: "text/html", handler: page)
+        router.addRawRoute(SupervisorAPI.timeline, handler: page)
+        router.addRawRoute(Routes.liveTimeline, mediaType: "text/event-stream", handler: page)
+        router.addRawRoute(Routes.timelinePage, mediaType: "text/html", handler: page)
     }
 }
 

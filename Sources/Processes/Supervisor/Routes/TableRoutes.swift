@@ -8,12 +8,12 @@ import Topology
 extension Supervisor {
     func addTableRoutes(to router: inout Router) {
         router.add(SupervisorAPI.partitions) { (request, _) async throws(APIError) in
-            try await self.telemetry.partitions.list(table: request.table, region: request.region)
+            try await self.telemetry.partitions.listPartitions(table: request.table, region: request.region)
         }
         // This route is raw because its 202 response is not an error.
-        router.addRaw(SupervisorAPI.splitPartition) { http in
+        router.addRawRoute(SupervisorAPI.splitPartition) { http in
             do throws(APIError) {
-                let request = try SupervisorAPI.splitPartition.decode(
+                let request = try SupervisorAPI.splitPartition.decodeRequest(
                     path: http.path,
                     query: http.query,
                     body: http.body
@@ -29,15 +29,15 @@ extension Supervisor {
             try await self.telemetry.partitions.splitOrMerge(request, isMerge: true)
         }
         router.add(SupervisorAPI.daxUse) { (request, _) async throws(APIError) in
-            try await self.telemetry.cacheController.usage(in: request.region)
+            try await self.telemetry.cacheController.reportUsage(in: request.region)
         }
         router.add(SupervisorAPI.flushDax) { (request, _) async throws(APIError) in
             try await self.telemetry.cacheController.flush(request)
         }
-        router.add(SupervisorAPI.traffic) { request, _ in await self.telemetry.traffic(request) }
+        router.add(SupervisorAPI.traffic) { request, _ in await self.telemetry.reportBillableTraffic(request) }
         router.add(SupervisorAPI.capacity) { (request, _) async throws(APIError) in
             let regions = request.region.map { [$0] } ?? self.cluster.regionNames
-            try self.cluster.check(regions: regions)
+            try self.cluster.validateRegions(regions)
             let (usage, scale) = (self.telemetry.usage, self.cluster.topology.tables.capacity)
             return try await CapacityReport.respond(to: request, usage: usage, regions: regions, scale: scale)
         }

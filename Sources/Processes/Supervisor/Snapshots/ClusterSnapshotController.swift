@@ -16,42 +16,42 @@ import Topology
 @MainLoop struct ClusterSnapshotController {
     let faults: FaultController
     let changes: ClusterChangeController
-    private var processes: Processes { self.faults.processes }
+    private var processes: ClusterProcessManager { self.faults.processes }
     private var cluster: ClusterContext { self.faults.cluster }
 
     private static let pauseTimeout: UInt64 = 20_000_000_000
 
-    private var replacement: SnapshotInstaller { SnapshotInstaller(in: self.cluster.directory) }
+    private var installer: SnapshotInstaller { SnapshotInstaller(in: self.cluster.directory) }
 
-    func save(_ request: SnapshotRequest) async throws(APIError) -> SavedSnapshot {
-        let folder = try self.folder(of: request) { Files.names(in: $0).isEmpty }
+    func saveSnapshot(_ request: SnapshotRequest) async throws(APIError) -> SavedSnapshot {
+        let folder = try self.stagingFolder(of: request) { Files.entryNames(in: $0).isEmpty }
         await self.cluster.changeLock.lock()
         defer { self.cluster.changeLock.unlock() }
-        return try self.ifReady { () throws(ClusterError) in try self.save(into: folder) }
+        return try self.withReadyCluster { () throws(ClusterError) in try self.pauseAndCopy(into: folder) }
     }
 
     /// Loads without waiting for `changeLock`: a load ends all faults, even one being verified.
-    func load(_ request: SnapshotRequest) throws(APIError) -> LoadedSnapshot {
-        let folder = try self.folder(of: request) { Files.exists($0 + "/" + SnapshotStartup.fileName) }
-        return try self.ifReady { () throws(ClusterError) in try self.load(folder) }
+    func loadSnapshot(_ request: SnapshotRequest) throws(APIError) -> LoadedSnapshot {
+        let folder = try self.stagingFolder(of: request) { Files.exists($0 + "/" + SnapshotStartup.fileName) }
+        return try self.withReadyCluster { () throws(ClusterError) in try self.restartFromSnapshot(in: folder) }
     }
 
-    private func folder(of request: SnapshotRequest, isValid: (String) -> Bool) throws(APIError)
+    private func stagingFolder(of request: SnapshotRequest, isValid: (String) -> Bool) throws(APIError)
         -> String
     {
-        let folder = "\(self.replacement.staging)/\(request.folder)"
+        let folder = "\(self.installer.staging)/\(request.folder)"
         if Files.isDirectory(folder), isValid(folder) { return folder }
         throw APIError(400, "the staging folder does not exist", hint: "See atoll snapshot --help.")
     }
 
-    private func ifReady<Response>(_ work: () throws(ClusterError) -> Response) throws(APIError)
+    private func withReadyCluster<Response>(_ work: () throws(ClusterError) -> Response) throws(APIError)
         -> Response
     {
         guard self.cluster.phase == .ready, !self.cluster.isStopping else {
             throw APIError(409, "the cluster is starting or stopping", hint: "Wait: atoll status")
         }
         do throws(ClusterError) {
-            try self.cluster.store.prepareFiles()
+            try self.cluster.store.restoreConfigFiles()
             return try work()
         } catch {
             throw APIError(409, error.message, hint: error.hint)
@@ -61,7 +61,7 @@ import Topology
     /// The IDs of all child processes: the gateway, nodes, DAX nodes and jobs.
     private var children: [Int32] {
         let own = getpid()
-        return Files.names(in: "/proc").compactMap { Int32($0) }
+        return Files.entryNames(in: "/proc").compactMap { Int32($0) }
             .filter { ProcessTable.parent(of: $0) == own }
     }
 
@@ -70,7 +70,7 @@ import Topology
     /// Copies the directory while every thread that writes is paused, including this one.
     ///
     /// The copy is crash-consistent: nodes recover from it as if all were killed at that instant.
-    private func save(into folder: String) throws(ClusterError) -> SavedSnapshot {
+    private func pauseAndCopy(into folder: String) throws(ClusterError) -> SavedSnapshot {
         guard self.changes.activeTitle == nil, !self.cluster.membershipRecord.isChanging else {
             throw ClusterError(
                 "nodes or regions are being added or removed",
@@ -84,12 +84,12 @@ import Topology
         for pid in running { kill(pid, SIGSTOP) }
         defer {
             for pid in running
-            where !self.processes.nodes.contains(where: { $0.pid == pid && $0.isStopped }) {
+            where !self.processes.nodes.contains(where: { $0.pid == pid && $0.isFrozen }) {
                 kill(pid, SIGCONT)
             }
         }
         // A thread stops only after its current system call returns.
-        let threads = writers.flatMap { Files.names(in: "/proc/\($0)/task") }
+        let threads = writers.flatMap { Files.entryNames(in: "/proc/\($0)/task") }
         for thread in threads.compactMap({ Int32($0) }) {
             while ProcessTable.isAlive(thread), !ProcessTable.isStopped(thread) {
                 guard self.cluster.loop.now < began + Self.pauseTimeout else {
@@ -99,7 +99,7 @@ import Topology
             }
         }
         do throws(FileError) {
-            try FileTree.copy(self.cluster.directory.path, into: folder)
+            try SnapshotFileTree.copy(self.cluster.directory.path, into: folder)
         } catch {
             throw ClusterError(
                 error.description,
@@ -122,12 +122,12 @@ import Topology
 
     /// Replaces this process with a new `atoll up`, so that no in-memory state of the old data
     /// survives.
-    private func load(_ folder: String) throws(ClusterError) -> LoadedSnapshot {
-        let program = try self.processes.programs.file(toStart: .own)
+    private func restartFromSnapshot(in folder: String) throws(ClusterError) -> LoadedSnapshot {
+        let program = try self.processes.binaries.prepareExecutable(for: .own)
         // If the files are identical, `atoll cluster apply` keeps reading the user's own file.
-        let text = try? TopologyFiles.bytes(of: folder + "/" + SnapshotInstaller.topologyName)
-        let isSame = text != nil && text == (try? TopologyFiles.bytes(of: self.cluster.file.path))
-        let topology = isSame ? self.cluster.file.path : self.replacement.topology
+        let text = try? TopologyFiles.readFile(at: folder + "/" + SnapshotInstaller.topologyName)
+        let isSame = text != nil && text == (try? TopologyFiles.readFile(at: self.cluster.declaredTopology.path))
+        let topology = isSame ? self.cluster.declaredTopology.path : self.installer.topology
         let arguments = self.cluster.options.start.restartArguments(
             topology: topology,
             cluster: self.cluster.options.cluster
@@ -138,14 +138,14 @@ import Topology
         }
         do throws(FileError) {
             if let past { try Files.createDirectory(past) }
-            try self.replacement.commit(staged: folder)
+            try self.installer.commit(staged: folder)
         } catch {
             throw ClusterError(error)
         }
-        self.cluster.run.phase = .starting
-        self.processes.saveState()
+        self.cluster.runState.phase = .starting
+        self.processes.saveStateOrWarn()
         // The delay lets the response go out before the port closes.
-        self.cluster.loop.timer(afterNanoseconds: 2_000_000) {
+        self.cluster.loop.startTimer(afterNanoseconds: 2_000_000) {
             if !self.cluster.isStopping { self.replaceProcess(with: program, arguments: arguments, keepingRecordingIn: past) }
         }
         return LoadedSnapshot { $0.recording = past }
@@ -160,7 +160,7 @@ import Topology
         }
         for pid in children { while waitpid(pid, nil, 0) < 0, errno == EINTR {} }
         do throws(FileError) {
-            try self.replacement.finish()
+            try self.installer.finishPendingInstall()
             // A history cannot go back in time.
             if let past, let recording = self.cluster.options.recording {
                 for part in recording.parts {
@@ -171,9 +171,9 @@ import Topology
             execv(program, ([program] + arguments).map { strdup($0) } + [nil])
             throw FileError("run", program)
         } catch {
-            (self.cluster.run.phase, self.cluster.run.failure) = (.failed, error.description)
-            self.processes.saveState()
-            Console().error(
+            (self.cluster.runState.phase, self.cluster.runState.failure) = (.failed, error.description)
+            self.processes.saveStateOrWarn()
+            Console().printError(
                 error.description,
                 hint: "Start it again: \(self.processes.state.startCommand)"
             )

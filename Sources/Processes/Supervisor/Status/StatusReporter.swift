@@ -15,20 +15,20 @@ import Topology
     let faults: FaultController
     let changes: ClusterChangeController
     private var telemetry: Telemetry { self.faults.telemetry }
-    private var processes: Processes { self.faults.processes }
+    private var processes: ClusterProcessManager { self.faults.processes }
     private var cluster: ClusterContext { self.faults.cluster }
 
-    func status() async -> ClusterStatus {
+    func clusterStatus() async -> ClusterStatus {
         await self.processes.refreshReadiness()
         // Poll concurrently: a hung process delays each of these by a second.
-        async let changes = self.telemetry.changes.poll()
+        async let changes = self.telemetry.replication.poll()
         async let copyReport = self.telemetry.pollReplicaHealth()
-        async let gatewayReport = self.processes.gateway.status()
-        async let streams = self.telemetry.streams()
-        async let route = self.processes.routes.routing()
-        async let daxReport = self.processes.dax.status()
-        async let hits: Void = self.faults.refreshHits(timeoutMilliseconds: 1_000)
-        let responses = await self.processes.poll(NodeAPI.status, timeoutMilliseconds: 1_000)
+        async let gatewayReport = self.processes.gateway.fetchStatus()
+        async let streams = self.telemetry.pollStreams()
+        async let route = self.processes.routes.fetchRouting()
+        async let daxReport = self.processes.dax.fetchClusterStatuses()
+        async let hits: Void = self.faults.refreshRuleHitCounts(timeoutMilliseconds: 1_000)
+        let responses = await self.processes.pollNodes(NodeAPI.status, timeoutMilliseconds: 1_000)
         let (copies, gateway, dax, _) = await (copyReport, gatewayReport, daxReport, changes)
         let leaderless = copies.leaderless
         let withoutCatalog = leaderless.regionsWithoutCatalog
@@ -36,10 +36,10 @@ import Topology
             let nodes = region.nodes.map { id in
                 let index = Int(id.index)
                 let node = self.processes.nodes[index]
-                return self.status(
+                return self.nodeStatus(
                     of: node,
                     // The node may have joined after the poll began.
-                    index < responses.count ? responses[index] : nil,
+                    response: index < responses.count ? responses[index] : nil,
                     hasCatalog: !withoutCatalog.contains(node.region)
                 )
             }
@@ -48,38 +48,38 @@ import Topology
                 ($0.name, $0.port, $0.nodes) = (
                     region.name, self.cluster.ports.regions[rank], nodes
                 )
-                $0.outage = self.processes.plan.endpoint(of: rank).outage
+                $0.outage = self.processes.plan.endpointEffect(of: rank).outage
                 $0.unled = copies.unavailableGroupIDs(in: region.name)
-                $0.tables = self.telemetry.changes.summary.tableNames(in: region.name)
+                $0.tables = self.telemetry.replication.summary.tableNames(in: region.name)
             }
         }
         let (cluster, nodes) = (self.cluster, self.processes.nodes)
-        let strong = StrongTable.all(in: regions)
-        let cuts = self.processes.hosts?.networkPartitions(among: nodes, statuses: responses) ?? []
+        let strong = MRSCTableReport.collectTables(in: regions)
+        let cuts = self.processes.hosts?.findNetworkPartitions(among: nodes, statuses: responses) ?? []
         var status = ClusterStatus()
         (status.cluster, status.topology) = (cluster.options.cluster, cluster.topology.path)
-        (status.hosts, status.cuts) = (self.processes.hosts?.status(nodes) ?? [], cuts)
+        (status.hosts, status.cuts) = (self.processes.hosts?.hostStatuses(of: nodes) ?? [], cuts)
         status.uptimeMs = (cluster.loop.now - cluster.startedAt) / 1_000_000
         (status.gatewayPort, status.scheme) = (cluster.ports.gateway, cluster.scheme)
         (status.gateway, status.gatewayRuns) = (gateway, gateway.pid != nil)
         (status.regions, status.dax, status.strong) = (regions, dax, strong.map(\.status))
-        status.programs = self.processes.programs.status(
+        status.programs = self.processes.binaries.groupNodesByBinary(
             zip(nodes, responses).filter { !$0.0.isGone }.map { ($0.name, $1) }
         )
         (status.change, status.time) = (self.changes.latest, cluster.topology.tables.time.factor)
         status.replication = cluster.topology.replication.text
-        status.leaderless = self.status(of: leaderless)
-        status.phase = ClusterHealthLabel.text(
+        status.leaderless = self.leaderlessStatus(of: leaderless)
+        status.phase = ClusterHealthLabel.makeLabel(
             phase: cluster.phase.rawValue,
             of: status,
             isImpaired: !status.leaderless.isEmpty || !cuts.isEmpty
                 || strong.contains(where: \.isRejecting)
         )
         status.route = await route
-        status.stranded = self.telemetry.stranded()
+        status.stranded = self.telemetry.unreplicatedData()
         status.shortStreams = await streams.shortStreams
         await hits
-        status.faults = self.faults.list
+        status.faults = self.faults.activeFaults
         status.events = cluster.log.events.suffix(10).map { event in
             .init { ($0.agoMs, $0.text) = ((cluster.loop.now - event.at) / 1_000_000, event.text) }
         }
@@ -87,13 +87,13 @@ import Topology
     }
 
     /// Combines the state of a node's process with the node's own report.
-    private func status(of node: NodeProcess, _ response: NodeAPI.Status?, hasCatalog: Bool)
+    private func nodeStatus(of node: NodeProcess, response: NodeAPI.Status?, hasCatalog: Bool)
         -> ClusterStatus.Node
     {
-        var state = node.state(report: response)
+        var state = node.makeNodeState(report: response)
         state.hasCatalog = hasCatalog
         // Programs that use the deprecated "fault pause" expect the state "paused".
-        let holders = self.processes.plan.faults(keeping: node.index, .stopped)
+        let holders = self.processes.plan.processFaults(on: node.index, effect: .stopped)
         let isPaused =
             state.isRunning && state.isFrozen
             && self.faults.scheduler.faults.contains {
@@ -108,8 +108,8 @@ import Topology
     }
 
     /// Returns the progress of node rebuilds, and what blocks them.
-    func rebuildStatus() async -> CopyStatus {
-        let leaderless = self.status(of: await self.telemetry.pollReplicaHealth().leaderless)
+    func fetchRebuildProgress() async -> CopyStatus {
+        let leaderless = self.leaderlessStatus(of: await self.telemetry.pollReplicaHealth().leaderless)
         let nodes = self.processes.members.map { node in
             CopyStatus.Node {
                 ($0.name, $0.region) = (node.name, node.region)
@@ -119,24 +119,24 @@ import Topology
         return CopyStatus { ($0.nodes, $0.leaderless) = (nodes, leaderless) }
     }
 
-    private func status(of groups: [LeaderlessGroup]) -> [LeaderlessStatus] {
+    private func leaderlessStatus(of groups: [LeaderlessGroup]) -> [LeaderlessStatus] {
         LeaderlessGroupSummary.summarize(groups).map {
-            $0.status(resetCommands: self.cluster.resetCommands(for: $0.region))
+            $0.status(resetCommands: self.cluster.regionResetCommandLine(for: $0.region))
         }
     }
 
     /// The faults that keep a node from running.
     private func blockingFaults(of node: NodeProcess) -> [String] {
-        self.processes.plan.process(of: node.index).map { effect in
-            self.processes.plan.faults(keeping: node.index, effect).map { "f\($0)" }
+        self.processes.plan.processEffect(of: node.index).map { effect in
+            self.processes.plan.processFaults(on: node.index, effect: effect).map { "f\($0)" }
         } ?? []
     }
 
     /// Collects the Prometheus metrics.
-    func scrape() async -> PrometheusScrape {
+    func collectMetrics() async -> PrometheusScrape {
         async let collected: Void = self.telemetry.usage.collect(withKeys: false)
-        let status = await self.status()
+        let status = await self.clusterStatus()
         await collected
-        return self.telemetry.scrape(status: status)
+        return self.telemetry.makePrometheusScrape(status: status)
     }
 }

@@ -20,7 +20,7 @@ import UserText
     let faults: FaultController
     let changes: ClusterChangeController
     private var telemetry: Telemetry { self.faults.telemetry }
-    private var processes: Processes { self.faults.processes }
+    private var processes: ClusterProcessManager { self.faults.processes }
     private var cluster: ClusterContext { self.faults.cluster }
 
     /// How long to wait for transient problems, such as elections, to end.
@@ -34,7 +34,7 @@ import UserText
     private static let drainMilliseconds: UInt64 = 300_000
 
     /// Lists the steps of an upgrade, or performs the one that the request names.
-    func perform(_ request: UpgradeRequest, isWanted: @MainLoop () -> Bool) async throws(APIError)
+    func handleRequest(_ request: UpgradeRequest, isWanted: @MainLoop () -> Bool) async throws(APIError)
         -> UpgradeResponse
     {
         await self.cluster.changeLock.lock()
@@ -46,17 +46,17 @@ import UserText
             guard isWanted() else { throw FaultError("the client disconnected") }
             let program = try await self.resolveBuild(build)
             if let names = request.nodes {
-                response = try await self.upgradeStep(to: program, nodes: try self.nodes(named: names))
+                response = try await self.runUpgradeStep(to: program, nodes: try self.nodes(named: names))
             } else {
-                response.steps = try await self.plan(program, only: request.only)
+                response.steps = try await self.planSteps(to: program, only: request.only)
             }
         } catch {
             let hints = [error.hint, self.rollbackHint(from: build) ?? ""].filter { !$0.isEmpty }
             failure = (error.message, hints.joined(separator: "\n  "))
         }
         let nodes = await self.pollHealth().nodes
-        response.programs = self.processes.programs.status(nodes.map { ($0.name, $0.report) })
-        self.changes.setUpgradeHold(failure == nil && (request.more || response.steps?.isEmpty == false))
+        response.programs = self.processes.binaries.groupNodesByBinary(nodes.map { ($0.name, $0.report) })
+        self.changes.blockChangesForUpgrade(failure == nil && (request.more || response.steps?.isEmpty == false))
         guard let failure else { return response }
         throw APIError(409, failure.message, hint: failure.hint, details: response)
     }
@@ -77,8 +77,8 @@ import UserText
                 hint: "Wait for it to finish: atoll cluster wait"
             )
         }
-        let store = self.processes.programs.store
-        guard store.has(build) else {
+        let store = self.processes.binaries.store
+        guard store.contains(build: build) else {
             throw FaultError(
                 "this cluster has no such build",
                 hint: "atoll cluster upgrade --binary FILE"
@@ -86,7 +86,7 @@ import UserText
         }
         do throws(ClusterError) {
             try store.addRunningBinary()
-            return try await AtollBinary.queryVersion(store.file(of: build), on: self.cluster.loop)
+            return try await AtollBinary.queryVersion(store.binaryPath(forBuild: build), on: self.cluster.loop)
         } catch {
             throw FaultError("build \(build) cannot be used: \(error.message)", hint: error.hint)
         }
@@ -94,37 +94,37 @@ import UserText
 
     private func nodes(named names: [String]) throws(FaultError) -> [NodeProcess] {
         let nodes = self.processes.members.filter { names.contains($0.name) }
-        guard nodes.count == names.count, nodes.count == 1 || nodes.allSatisfy(self.mayBeBroken) else {
+        guard nodes.count == names.count, nodes.count == 1 || nodes.allSatisfy(self.mayBeBrokenByUpgrade) else {
             throw FaultError("the nodes have changed since the upgrade began")
         }
         return nodes
     }
 
     /// Whether an upgrade may have broken a node, which can then restart in an unhealthy cluster.
-    private func mayBeBroken(_ node: NodeProcess) -> Bool {
-        let programs = self.processes.programs
+    private func mayBeBrokenByUpgrade(_ node: NodeProcess) -> Bool {
+        let programs = self.processes.binaries
         return programs.isUnverified(node.name)
             || node.pid == nil && programs.previousBinary(of: node.name) != nil
     }
 
-    private func plan(_ program: AtollBinary, only: String?) async throws(FaultError) -> [[String]] {
+    private func planSteps(to program: AtollBinary, only: String?) async throws(FaultError) -> [[String]] {
         var wanted = self.processes.members
         if let only {
-            let indices = try FaultTargets(self.cluster.topology).nodes(only)
+            let indices = try FaultTargetResolver(self.cluster.topology).resolveNodes(only)
             wanted = wanted.filter { indices.contains($0.index) }
         }
         let health = await self.pollHealth()
         try self.checkCompatibility(of: program, with: health)
         let due = wanted.filter { node in
             let reported = health.nodes.first { $0.name == node.name }?.program?.build
-            return self.processes.programs.program(of: node.name) != program
+            return self.processes.binaries.binary(forNode: node.name) != program
                 || reported ?? program.build != program.build
         }
-        if !due.contains(where: self.mayBeBroken) { _ = try await self.waitUntilHealthy(within: Self.healthTimeout) }
-        let broken = due.filter(self.mayBeBroken)
+        if !due.contains(where: self.mayBeBrokenByUpgrade) { _ = try await self.waitUntilHealthy(within: Self.healthTimeout) }
+        let broken = due.filter(self.mayBeBrokenByUpgrade)
         let steps =
-            (broken.isEmpty ? [] : [broken]) + due.filter { !self.mayBeBroken($0) }.map { [$0] }
-        self.processes.programs.removeUnusedBinaries(keeping: program)
+            (broken.isEmpty ? [] : [broken]) + due.filter { !self.mayBeBrokenByUpgrade($0) }.map { [$0] }
+        self.processes.binaries.removeUnusedBinaries(keeping: program)
         return steps.map { $0.map(\.name) }
     }
 
@@ -137,7 +137,7 @@ import UserText
         }
         guard let objection = health.incompatibility(with: program) else { return }
         let held = health.nodes.compactMap { AtollBinary(of: $0.report)?.formats.written }.max()
-        let isLater = program.formats.written > held ?? Formats.own.written
+        let isLater = program.formats.written > held ?? FormatVersions.own.written
         throw FaultError(
             "build \(program.build) cannot join this cluster: \(objection)",
             hint: isLater
@@ -154,7 +154,7 @@ import UserText
         await self.processes.refreshReadiness()
         let processes = self.processes.nodes
         let copies = await self.telemetry.replicas.fetchReport()
-        let reports = await self.processes.poll(NodeAPI.status, timeoutMilliseconds: 5_000)
+        let reports = await self.processes.pollNodes(NodeAPI.status, timeoutMilliseconds: 5_000)
         let nodes = zip(processes, reports).filter { !$0.0.isGone }.map { process, report in
             var node = UpgradeHealthReport.Node(
                 process.name,
@@ -178,10 +178,10 @@ import UserText
         var best = (copies: 0, at: self.cluster.loop.now)
         while true {
             let health = await self.pollHealth()
-            let rejections = earlier.map(health.streamRejections) ?? []
+            let rejections = earlier.map(health.rejectedPeerConnections) ?? []
             let problems = rejections.isEmpty ? health.problems : rejections
             guard !problems.isEmpty else {
-                self.processes.programs.markVerified(health.nodes.map(\.name))
+                self.processes.binaries.markVerified(health.nodes.map(\.name))
                 return health
             }
             let now = self.cluster.loop.now
@@ -200,18 +200,18 @@ import UserText
 
     // MARK: One step
 
-    private func upgradeStep(to program: AtollBinary, nodes: [NodeProcess]) async throws(FaultError)
+    private func runUpgradeStep(to program: AtollBinary, nodes: [NodeProcess]) async throws(FaultError)
         -> UpgradeResponse
     {
-        let isRepair = nodes.allSatisfy(self.mayBeBroken)
+        let isRepair = nodes.allSatisfy(self.mayBeBrokenByUpgrade)
         let before = isRepair ? await self.pollHealth() : try await self.waitUntilHealthy(within: Self.healthTimeout)
         try self.checkCompatibility(of: program, with: before)
         let names = nodes.map(\.name).joined(separator: ", ")
         var result = UpgradeResponse { $0.nodes = nodes.map(\.name) }
-        let drains = nodes.map { GatewayDrain(node: $0.name, processes: self.processes) }
+        let drains = nodes.map { GatewayNodeDrain(node: $0.name, processes: self.processes) }
         if nodes.count == 1, before.problems.isEmpty {
-            let isSpare = await self.telemetry.replicas.losses(without: [nodes[0].index]).isEmpty
-            let isDrained = await drains[0].begin(forMilliseconds: Self.drainMilliseconds)
+            let isSpare = await self.telemetry.replicas.impactOfErasing(disksOf: [nodes[0].index]).isEmpty
+            let isDrained = await drains[0].drainNode(forMilliseconds: Self.drainMilliseconds)
             let leaders = await self.transferLeadership(from: nodes[0])
             result.handedOver = max(0, leaders.before - leaders.after)
             result.unnoticed = isSpare && isDrained && leaders.after == 0
@@ -222,25 +222,25 @@ import UserText
         await self.processes.annotateHistory(kind: "note", text: "\(names): restarted with build \(program.build)")
         let start = self.cluster.loop.now
         do throws(FaultError) {
-            try await self.restart(nodes, with: program)
+            try await self.restartNodes(nodes, with: program)
             result.readyMs = (self.cluster.loop.now - start) / 1_000_000
             // A repair ignores the stream rejections that the previous binary caused.
             let after = try await self.waitUntilHealthy(
                 within: Self.catchUpTimeout,
                 since: isRepair ? nil : before
             )
-            try self.check(nodes, run: program, after)
+            try self.verifyNodes(nodes, run: program, health: after)
         } catch {
-            for drain in drains { await drain.end() }
+            for drain in drains { await drain.returnToRotation() }
             self.cluster.logEvent("the upgrade stopped at \(names): \(error.message)", .node)
             throw error
         }
         result.caughtUpMs = (self.cluster.loop.now - start) / 1_000_000
-        for drain in drains { await drain.endWhenHealthy() }
+        for drain in drains { await drain.undrainAndAwaitHealthy() }
         return result
     }
 
-    private func check(_ nodes: [NodeProcess], run program: AtollBinary, _ health: UpgradeHealthReport)
+    private func verifyNodes(_ nodes: [NodeProcess], run program: AtollBinary, health: UpgradeHealthReport)
         throws(FaultError)
     {
         for node in health.nodes where nodes.contains(where: { $0.name == node.name }) {
@@ -252,8 +252,8 @@ import UserText
 
     /// Returns the command that rolls back from a build; nil if no node runs that build.
     private func rollbackHint(from build: String) -> String? {
-        let programs = self.processes.programs
-        let formers = self.processes.members.filter { programs.program(of: $0.name).build == build }
+        let programs = self.processes.binaries
+        let formers = self.processes.members.filter { programs.binary(forNode: $0.name).build == build }
             .compactMap { programs.previousBinary(of: $0.name) }
         guard let former = formers.first(where: { $0.build != build }) else { return nil }
         return "To roll back: atoll cluster upgrade --binary "
@@ -284,27 +284,27 @@ import UserText
             $0.region == node.region && $0 !== node && $0.shouldRespond
         }
         _ = await self.cluster.http.sendAll(
-            others.map { NodeAPI.drain.request(body, port: $0.port) }
+            others.map { NodeAPI.drain.makeRequest(body, port: $0.port) }
         )
         return await self.cluster.http.call(NodeAPI.drain, body, port: node.port)?.leading
     }
 
-    private func restart(_ nodes: [NodeProcess], with program: AtollBinary) async throws(FaultError) {
+    private func restartNodes(_ nodes: [NodeProcess], with program: AtollBinary) async throws(FaultError) {
         await self.telemetry.usage.collect()
         for node in nodes where node.pid != nil {
             node.condition = .stopping
-            node.signal(SIGTERM)
+            node.sendSignal(SIGTERM)
         }
         let grace = self.cluster.options.graceMilliseconds * 1_000_000
-        let killTimer = self.cluster.loop.timer(afterNanoseconds: grace) {
-            for node in nodes { node.signal(SIGKILL) }
+        let killTimer = self.cluster.loop.startTimer(afterNanoseconds: grace) {
+            for node in nodes { node.sendSignal(SIGKILL) }
         }
         for node in nodes { await node.waitForExit() }
         killTimer.cancel()
         for node in nodes {
             await self.sendDrain(of: node, milliseconds: 0)
-            self.processes.programs.choose(program, for: node.name)
+            self.processes.binaries.selectBinary(program, for: node.name)
         }
-        try await self.faults.starter.restart(nodes.map(\.index))
+        try await self.faults.starter.restartNodes(nodes.map(\.index))
     }
 }

@@ -33,7 +33,7 @@ public struct UpgradeHealthReport: Sendable {
 
     /// The cluster's health problems, reporting causes rather than their effects.
     public var problems: [String] {
-        let own = self.nodes.compactMap(Self.problem)
+        let own = self.nodes.compactMap(Self.describeProblem)
         guard own.isEmpty else { return own }
         let unnegotiated = self.nodes.compactMap { node -> String? in
             let agreed = node.program?.agreed.map(\.node) ?? []
@@ -43,7 +43,7 @@ public struct UpgradeHealthReport: Sendable {
         }
         guard unnegotiated.isEmpty else { return unnegotiated }
         let unled = self.leaderless.filter { $0.count > 0 }.map {
-            "\($0.region) has \(DisplayFormat.count($0.count, "partition")) without a leader"
+            "\($0.region) has \(DisplayFormat.pluralize($0.count, "partition")) without a leader"
         }
         guard unled.isEmpty else { return unled }
         return self.nodes.filter { $0.rebuildProgress?.isInSync != true }.map {
@@ -51,7 +51,7 @@ public struct UpgradeHealthReport: Sendable {
         }
     }
 
-    private static func problem(of node: Node) -> String? {
+    private static func describeProblem(of node: Node) -> String? {
         if let end = node.lastExit { return "\(node.name) is not running: \(end)" }
         guard let report = node.report else { return "\(node.name) does not respond" }
         if let stall = report.diskError { return "\(node.name) cannot write: \(stall)" }
@@ -62,11 +62,11 @@ public struct UpgradeHealthReport: Sendable {
     public func incompatibility(with program: AtollBinary) -> String? {
         for node in self.nodes {
             guard let formats = AtollBinary(of: node.report)?.formats else { continue }
-            if !program.formats.reads(Int(formats.written)) {
+            if !program.formats.canRead(Int(formats.written)) {
                 return "the data of \(node.name) is in format \(formats.written), and it reads "
                     + program.formats.readText
             }
-            if !formats.reads(Int(program.formats.written)) {
+            if !formats.canRead(Int(program.formats.written)) {
                 return "it writes format \(program.formats.written), and \(node.name) reads "
                     + formats.readText
             }
@@ -75,7 +75,7 @@ public struct UpgradeHealthReport: Sendable {
     }
 
     /// Describes the peer streams that nodes have rejected since an earlier poll.
-    public func streamRejections(since earlier: UpgradeHealthReport) -> [String] {
+    public func rejectedPeerConnections(since earlier: UpgradeHealthReport) -> [String] {
         self.nodes.compactMap { node in
             let before = earlier.nodes.first {
                 $0.name == node.name && $0.report?.pid == node.report?.pid

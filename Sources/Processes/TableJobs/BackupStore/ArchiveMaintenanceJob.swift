@@ -14,13 +14,13 @@ enum ArchiveMaintenanceJob {
     private static let copyingMax: Nanoseconds = .seconds(300)
 
     static func run(_ context: JobContext) throws(JobFailure) -> JSONValue {
-        let archive = try LiveArchive(context.spec, context)
+        let archive = try ActivePITRArchive(context.spec, context)
         let (folder, now) = (archive.folder, context.wall)
-        try JobFailure.catchingFiles(folder.create)
+        try JobFailure.mapFileErrors(folder.createDirectories)
         func isUpToDate(_ timeline: RestoreTimeline) -> Bool {
             timeline.window.map { $0.upperBound >= now } == true
         }
-        var (timeline, blocker) = try archive.advance(to: now, timeout: Self.timeout, until: isUpToDate)
+        var (timeline, blocker) = try archive.waitUntilArchived(upTo: now, timeout: Self.timeout, until: isUpToDate)
         var first = WallTime(nanoseconds: 0)
         if let keptFor = context.spec["keptFor"]?.uint64 {
             let bytesMax = context.spec["bytesMax"]?.int ?? .max
@@ -33,15 +33,15 @@ enum ArchiveMaintenanceJob {
             // Without a quorum the copy would time out, and delay restores until then.
             if wantsCopy, blocker != .noQuorum {
                 do throws(JobFailure) {
-                    let schema = try TargetTable(context.spec).itemRules(context).schema
-                    try archive.commitCopy(try archive.makeBaseCopy(schema).snapshot)
+                    let schema = try TargetTable(context.spec).makeItemValidator(context).schema
+                    try archive.commitBaseSnapshot(try archive.makeBaseSnapshot(schema: schema).snapshot)
                     try? Files.remove(folder.corruptionMarker)
                     blocker = nil
                 } catch {
                     blocker = blocker ?? .failure(error.message)
                 }
             }
-            timeline = try self.trim(folder, retention, now: now)
+            timeline = try self.applyRetention(to: folder, policy: retention, now: now)
         }
         let window = timeline.window
         return [
@@ -51,48 +51,48 @@ enum ArchiveMaintenanceJob {
             "latest": window.map { .integer($0.upperBound.nanoseconds) } ?? .null,
             "bytes": .integer(folder.bytes),
             "copies": .integer(timeline.snapshots.count),
-            "limitedBy": .string(self.windowLimitReason(of: timeline, folder)),
+            "limitedBy": .string(self.restoreWindowLimitReason(of: timeline, in: folder)),
             "trouble": blocker.map { .string($0.text) } ?? .null,
         ]
     }
 
     /// Returns the path of the file that marks a copy whose predecessor was dropped for lack of
     /// space.
-    private static func sizeLimitMarker(in folder: BackupStoreFolder, for copy: TableBaseSnapshot) -> String {
+    private static func sizeLimitMarkerPath(in folder: BackupStoreFolder, for copy: TableBaseSnapshot) -> String {
         folder.path(ofCopy: copy.id) + "/crowded"
     }
 
-    private static func windowLimitReason(of timeline: RestoreTimeline, _ folder: BackupStoreFolder) -> String {
+    private static func restoreWindowLimitReason(of timeline: RestoreTimeline, in folder: BackupStoreFolder) -> String {
         guard let oldest = timeline.snapshots.first, let window = timeline.window else { return "gap" }
         if window.lowerBound > oldest.earliestRestoreTime { return "gap" }
-        return Files.exists(self.sizeLimitMarker(in: folder, for: oldest)) ? "bytes" : "time"
+        return Files.exists(self.sizeLimitMarkerPath(in: folder, for: oldest)) ? "bytes" : "time"
     }
 
     /// Drops expired copies, and then the oldest ones while over the size limit, but always keeps
     /// one.
-    private static func trim(
-        _ folder: BackupStoreFolder,
-        _ retention: ArchiveRetention,
+    private static func applyRetention(
+        to folder: BackupStoreFolder,
+        policy retention: ArchiveRetention,
         now: WallTime
     ) throws(JobFailure) -> RestoreTimeline {
-        var timeline = try folder.timeline()
+        var timeline = try folder.loadRestoreTimeline()
         var dropped = timeline.snapshots.prefix(timeline.expiredSnapshotCount(retention, now: now)).map(\.id)
         dropped += folder.copyIDs.filter { id in
-            id < now.nanoseconds - Self.copyingMax && Files.isMissing(folder.manifest(ofCopy: id))
+            id < now.nanoseconds - Self.copyingMax && Files.isMissing(folder.manifestPath(ofCopy: id))
         }
         while true {
-            try JobFailure.catchingFiles { () throws(FileError) in
+            try JobFailure.mapFileErrors { () throws(FileError) in
                 for id in dropped { try folder.remove(copy: id) }
             }
-            timeline = try folder.timeline()
-            try JobFailure.catchingFiles { () throws(FileError) in
+            timeline = try folder.loadRestoreTimeline()
+            try JobFailure.mapFileErrors { () throws(FileError) in
                 for file in timeline.obsoleteFiles { try Files.remove(folder.path(of: file)) }
             }
             guard timeline.snapshots.count > 1, folder.bytes > retention.bytesMax else {
                 return timeline
             }
             dropped = [timeline.snapshots[0].id]
-            try? Files.write([], to: self.sizeLimitMarker(in: folder, for: timeline.snapshots[1]))
+            try? Files.write([], to: self.sizeLimitMarkerPath(in: folder, for: timeline.snapshots[1]))
         }
     }
 }

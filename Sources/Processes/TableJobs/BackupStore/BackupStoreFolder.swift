@@ -35,12 +35,12 @@ final class BackupStoreFolder: BackupStore {
 
     func path(of file: ArchiveFile) -> String { "\(self.path)/log/\(file.text)" }
     func path(ofCopy id: UInt64) -> String { "\(self.path)/copies/\(id)" }
-    func manifest(ofCopy id: UInt64) -> String { self.path(ofCopy: id) + "/manifest" }
+    func manifestPath(ofCopy id: UInt64) -> String { self.path(ofCopy: id) + "/manifest" }
 
     var corruptionMarker: String { self.path + "/damaged" }
 
     /// Runs a read, and writes the corruption marker if it finds corrupt data.
-    func markingCorruption(_ work: () throws(ArchiveError) -> Void) throws(JobFailure) {
+    func withCorruptionTracking(_ work: () throws(ArchiveError) -> Void) throws(JobFailure) {
         do {
             try work()
         } catch {
@@ -50,17 +50,17 @@ final class BackupStoreFolder: BackupStore {
     }
 
     /// The IDs of all copies, including unfinished ones.
-    var copyIDs: [UInt64] { Files.names(in: self.path + "/copies").compactMap { UInt64($0) } }
+    var copyIDs: [UInt64] { Files.entryNames(in: self.path + "/copies").compactMap { UInt64($0) } }
 
-    func timeline() throws(JobFailure) -> RestoreTimeline {
+    func loadRestoreTimeline() throws(JobFailure) -> RestoreTimeline {
         self.chunk = nil
-        return try JobFailure.catching { () throws(ArchiveError) in try RestoreTimeline(self) }
+        return try JobFailure.mapArchiveErrors { () throws(ArchiveError) in try RestoreTimeline(self) }
     }
 
     // MARK: Reading
 
-    func logs() -> [(file: ArchiveFile, bytes: Int)] {
-        Files.names(in: self.path + "/log").compactMap { ArchiveFile($0) }
+    func listLogFiles() -> [(file: ArchiveFile, bytes: Int)] {
+        Files.entryNames(in: self.path + "/log").compactMap { ArchiveFile($0) }
             .map { ($0, max(0, Files.size(self.path(of: $0)) - self.headerLength)) }
     }
 
@@ -78,9 +78,9 @@ final class BackupStoreFolder: BackupStore {
             }
             bytes.removeLast(bytes.count - count)
             if self.keys != nil, count > 0 {
-                guard let cipher = try self.cipher(FileCipher.header(of: descriptor), of: path)
+                guard let cipher = try self.makeCipher(header: FileCipher.readHeader(of: descriptor), path: path)
                 else { throw .corrupt("\(path) does not identify its encryption key") }
-                bytes = cipher.applied(to: bytes, at: range.lowerBound)
+                bytes = cipher.applyingKeystream(to: bytes, at: range.lowerBound)
             }
             self.chunk = (file, range.lowerBound..<range.lowerBound + count, bytes)
         }
@@ -91,7 +91,7 @@ final class BackupStoreFolder: BackupStore {
     }
 
     /// Returns a file's cipher, or nil without keys or a header.
-    private func cipher(_ header: [UInt8], of path: String) throws(ArchiveError) -> FileCipher? {
+    private func makeCipher(header: [UInt8], path: String) throws(ArchiveError) -> FileCipher? {
         guard let keys = self.keys else { return nil }
         do throws(KeyError) {
             return try FileCipher(header: header, keys)
@@ -102,11 +102,11 @@ final class BackupStoreFolder: BackupStore {
 
     func snapshotManifests() throws(ArchiveError) -> [[UInt8]] {
         var manifests: [[UInt8]] = []
-        for path in self.copyIDs.map(self.manifest) {
+        for path in self.copyIDs.map(self.manifestPath) {
             guard let bytes = try? Files.read(path) else { continue }
             // Without a header the manifest is unencrypted or corrupt, which decoding reveals.
-            let cipher = try self.cipher(Array(bytes.prefix(self.headerLength)), of: path)
-            manifests.append(cipher?.applied(to: Array(bytes[self.headerLength...]), at: 0) ?? bytes)
+            let cipher = try self.makeCipher(header: Array(bytes.prefix(self.headerLength)), path: path)
+            manifests.append(cipher?.applyingKeystream(to: Array(bytes[self.headerLength...]), at: 0) ?? bytes)
         }
         return manifests
     }
@@ -116,20 +116,20 @@ final class BackupStoreFolder: BackupStore {
     /// The manifest is encrypted too, because partition boundaries may contain item keys.
     func writeManifest(of copy: TableBaseSnapshot, isSynced: Bool) throws(FileError) {
         let cipher = self.keys.map(FileCipher.init)
-        let bytes = cipher.map { $0.header + $0.applied(to: copy.encoded, at: 0) } ?? copy.encoded
-        guard isSynced else { return try Files.write(bytes, to: self.manifest(ofCopy: copy.id)) }
+        let bytes = cipher.map { $0.header + $0.applyingKeystream(to: copy.encoded, at: 0) } ?? copy.encoded
+        guard isSynced else { return try Files.write(bytes, to: self.manifestPath(ofCopy: copy.id)) }
         // The manifest allows older copies to be deleted, so all that it names is synced first.
         try Files.syncTree(self.path(ofCopy: copy.id))
-        try Files.writeDurably(bytes, to: self.manifest(ofCopy: copy.id))
-        // The folders from `snapshotManifests` up to the cluster's directory may all be new.
+        try Files.writeDurably(bytes, to: self.manifestPath(ofCopy: copy.id))
+        // The folders from `copies/` up to the cluster's directory may all be new.
         var folder = self.path(ofCopy: copy.id)
         for _ in 0..<Self.copyDepth {
-            folder = Files.directory(of: folder)
+            folder = Files.parentDirectory(of: folder)
             try Files.sync(folder)
         }
     }
 
-    func store(_ name: String, of copy: UInt64) throws(ArchiveError) -> any ReadableStore {
+    func openCheckpoint(_ name: String, inSnapshot copy: UInt64) throws(ArchiveError) -> any ReadableStore {
         guard Self.isSafeName(name) else { throw .corrupt("invalid base copy name \(name)") }
         let path = self.path(ofCopy: copy) + "/" + name
         if let opened = self.opened, opened.path == path { return opened.store }
@@ -151,35 +151,35 @@ final class BackupStoreFolder: BackupStore {
     /// The total size of the folder's files, counting hard links once.
     var bytes: Int {
         var sizes: [String: Int] = [:]
-        func add(_ path: String) {
+        func addFileSizes(_ path: String) {
             if Files.isDirectory(path) {
-                for name in Files.names(in: path) { add(path + "/" + name) }
+                for name in Files.entryNames(in: path) { addFileSizes(path + "/" + name) }
             } else if let inode = Files.inode(path) {
                 sizes[inode] = Files.size(path)
             }
         }
-        add(self.path)
+        addFileSizes(self.path)
         return sizes.values.reduce(0, +)
     }
 
     // MARK: Changing
 
-    func create() throws(FileError) {
+    func createDirectories() throws(FileError) {
         try Files.createDirectory(self.path + "/log")
         try Files.createDirectory(self.path + "/copies")
     }
 
     /// Removes a copy, manifest first, so that a partly removed copy counts as unfinished.
     func remove(copy id: UInt64) throws(FileError) {
-        try Files.remove(self.manifest(ofCopy: id))
+        try Files.remove(self.manifestPath(ofCopy: id))
         try Files.remove(self.path(ofCopy: id))
     }
 
     /// Replaces this folder's contents with hard links to a table in another folder.
-    func link(_ table: PointInTimeTable, of source: BackupStoreFolder, isSynced: Bool) throws(FileError) {
+    func hardLinkTable(_ table: PointInTimeTable, of source: BackupStoreFolder, isSynced: Bool) throws(FileError) {
         try Files.remove(self.path)
-        try self.create()
-        for file in table.files { try Files.link(source.path(of: file), to: self.path(of: file)) }
+        try self.createDirectories()
+        for file in table.files { try Files.hardLinkOrCopy(source.path(of: file), to: self.path(of: file)) }
         let id = table.snapshot.id
         // Skip unsafe names; a later read reports them as corruption.
         for store in Set(table.snapshot.parts.map(\.store)) where Self.isSafeName(store) {
@@ -187,8 +187,8 @@ final class BackupStoreFolder: BackupStore {
                 source.path(ofCopy: id) + "/" + store, self.path(ofCopy: id) + "/" + store
             )
             try Files.createDirectory(to)
-            for name in Files.names(in: from) {
-                try Files.link("\(from)/\(name)", to: "\(to)/\(name)")
+            for name in Files.entryNames(in: from) {
+                try Files.hardLinkOrCopy("\(from)/\(name)", to: "\(to)/\(name)")
             }
         }
         if isSynced { try Files.syncTree(self.path + "/log") }
@@ -197,7 +197,7 @@ final class BackupStoreFolder: BackupStore {
 }
 
 extension Files {
-    fileprivate static func link(_ path: String, to target: String) throws(FileError) {
+    fileprivate static func hardLinkOrCopy(_ path: String, to target: String) throws(FileError) {
         guard Glibc.link(path, target) != 0 else { return }
         try self.write(try self.read(path), to: target)
     }

@@ -20,22 +20,22 @@ struct PointInTimeSource {
     init(_ source: JSONValue, _ context: JobContext, since: WallTime? = nil)
         throws(JobFailure)
     {
-        var restoreTime = WallTime(nanoseconds: try source.required("moment", \.uint64))
+        var restoreTime = WallTime(nanoseconds: try source.requiredField("moment", as: \.uint64))
         let takesEarlier = source["orEarlier"] == true
         let isLive = source["archive"]?.uint64 != nil
-        self.folder = BackupStoreFolder(try source.required("folder", \.string), try context.storageKeys())
-        var timeline = try self.folder.timeline()
-        var blocker: LiveArchive.Blocker?
+        self.folder = BackupStoreFolder(try source.requiredField("folder", as: \.string), try context.storageKeys())
+        var timeline = try self.folder.loadRestoreTimeline()
+        var blocker: ActivePITRArchive.StallReason?
         if isLive {
             let timeout = takesEarlier ? Self.latestTimeout : JobContext.timeout
-            (timeline, blocker) = try LiveArchive(source, context).advance(to: restoreTime, timeout: timeout) {
+            (timeline, blocker) = try ActivePITRArchive(source, context).waitUntilArchived(upTo: restoreTime, timeout: timeout) {
                 // Check only the window's end: waiting cannot help a time before its start.
                 $0.window.map { $0.upperBound >= restoreTime } == true
             }
         }
         if takesEarlier, let window = timeline.window { restoreTime = min(restoreTime, window.upperBound) }
         do throws(ArchiveError) {
-            self.table = try timeline.table(at: restoreTime, since: since)
+            self.table = try timeline.pointInTimeTable(at: restoreTime, since: since)
         } catch {
             var failure = JobFailure(error)
             if let blocker { failure.message += "; " + blocker.text }
@@ -46,13 +46,13 @@ struct PointInTimeSource {
     }
 
     /// Visits the items of a part in the order of their keys.
-    func read(
-        part: Int,
+    func forEachItem(
+        inPart: Int,
         _ visit: (ItemKey, Item) throws(JobFailure) -> Void
     ) throws(JobFailure) {
         var failure: JobFailure?
-        try self.folder.markingCorruption { () throws(ArchiveError) in
-            try self.table.read(part: part) { key, item in
+        try self.folder.withCorruptionTracking { () throws(ArchiveError) in
+            try self.table.forEachItem(inPart: inPart) { key, item in
                 do throws(JobFailure) { try visit(key, item) } catch { failure = error }
                 return failure == nil
             }
@@ -62,14 +62,14 @@ struct PointInTimeSource {
 
     /// Visits a part's items that were written after `since`, with their old and new images and
     /// write times.
-    func changes(
+    func forEachChange(
         since: WallTime,
         part: Int,
         _ visit: (ItemKey, _ former: Item?, _ current: Item?, WallTime) throws(JobFailure) -> Void
     ) throws(JobFailure) {
         var failure: JobFailure?
-        try self.folder.markingCorruption { () throws(ArchiveError) in
-            try self.table.changes(since: since, part: part) { change in
+        try self.folder.withCorruptionTracking { () throws(ArchiveError) in
+            try self.table.forEachChange(since: since, part: part) { change in
                 do throws(JobFailure) {
                     try visit(change.key, change.former, change.current, change.time)
                 } catch {

@@ -35,18 +35,18 @@ struct BulkWriter {
     private var client: ParallelNodeClient
     /// The outcomes that the caller has not collected yet.
     var outcomes: [(write: Write, outcome: Outcome)] = []
-    private(set) var usage = BulkUsage()
+    private(set) var usage = BulkPutBilledBytes()
 
     init(_ target: TargetTable, schema: KeySchema, _ context: JobContext) {
         self.context = context
-        self.table = target.known.name
+        self.table = target.identity.name
         self.schema = schema
-        self.client = ParallelNodeClient(ports: context.ports(of: target.region))
+        self.client = ParallelNodeClient(ports: context.nodePorts(of: target.region))
     }
 
     /// Returns when all writes have an outcome; their keys must differ, so that their order does
     /// not matter.
-    mutating func perform(_ writes: [Write]) throws(JobFailure) {
+    mutating func writeAll(_ writes: [Write]) throws(JobFailure) {
         let plain = writes.filter { $0.record.condition == nil }
         var requests =
             stride(from: 0, to: plain.count, by: Self.batchItemsMax)
@@ -56,7 +56,7 @@ struct BulkWriter {
         var pause = Nanoseconds.milliseconds(20)
         while !requests.isEmpty {
             let wave = Array(requests.prefix(ParallelNodeClient.concurrencyMax))
-            let responses = self.client.send(wave.map(self.request))
+            let responses = self.client.send(wave.map(self.encodeRequest))
             var again = Array(wave[responses.count...])
             for (writes, response) in zip(wave, responses) {
                 if response.status < 500 { lastResponseAt = self.context.now }
@@ -70,52 +70,52 @@ struct BulkWriter {
                     "No node has accepted writes for 30 seconds"
                 )
             }
-            try Cancellation.sleepUnlessCancelled(for: pause)
+            try JobCancellation.sleepUnlessCancelled(for: pause)
             pause = min(2 * pause, .milliseconds(500))
         }
     }
 
-    private func request(_ writes: [Write]) -> (operation: String, body: [UInt8]) {
+    private func encodeRequest(_ writes: [Write]) -> (operation: String, body: [UInt8]) {
         var json = JSONWriter(reserving: 4_096)
         json.beginObject()
-        json.member("ReturnConsumedCapacity", "INDEXES")
+        json.writeMember("ReturnConsumedCapacity", "INDEXES")
         if writes.count > 1 {
             json.beginObject("RequestItems")
-            json.name(self.table)
+            json.writeName(self.table)
             json.beginArray()
             for write in writes {
                 json.beginObject()
                 json.beginObject("PutRequest")
-                json.name("Item")
-                json.item(write.record.item)
+                json.writeName("Item")
+                json.writeItem(write.record.item)
                 json.endObject()
                 json.endObject()
             }
             json.endArray()
             json.endObject()
         } else {
-            json.member("TableName", self.table)
-            json.name("Item")
-            json.item(writes[0].record.item)
-            Self.writeCondition(of: writes[0].record, &json)
+            json.writeMember("TableName", self.table)
+            json.writeName("Item")
+            json.writeItem(writes[0].record.item)
+            Self.encodeCondition(of: writes[0].record, into: &json)
         }
         json.endObject()
         return (writes.count > 1 ? "BatchWriteItem" : "PutItem", json.bytes)
     }
 
     /// Encodes a record's condition; without one, DynamoDB ignores the expression names and values.
-    private static func writeCondition(of record: PutRecord, _ json: inout JSONWriter) {
+    private static func encodeCondition(of record: PutRecord, into json: inout JSONWriter) {
         guard let condition = record.condition else { return }
-        json.member("ConditionExpression", condition)
-        json.member("ReturnValuesOnConditionCheckFailure", "ALL_OLD")
+        json.writeMember("ConditionExpression", condition)
+        json.writeMember("ReturnValuesOnConditionCheckFailure", "ALL_OLD")
         if let names = record.names {
-            json.name("ExpressionAttributeNames")
+            json.writeName("ExpressionAttributeNames")
             json.appendCommaIfNeeded()
-            json.verbatim(names.serialized())
+            json.writeRawBytes(names.serialized())
         }
         if let values = record.values {
-            json.name("ExpressionAttributeValues")
-            json.item(values)
+            json.writeName("ExpressionAttributeValues")
+            json.writeItem(values)
         }
     }
 
@@ -125,12 +125,12 @@ struct BulkWriter {
     {
         let json = response.json
         guard response.status != 200 else {
-            self.usage.add(consumed: json["ConsumedCapacity"])
+            self.usage.addConsumedCapacity(json["ConsumedCapacity"])
             let left = (json["UnprocessedItems"]?[self.table]?.array ?? []).compactMap {
-                Self.item($0["PutRequest"]?["Item"]).flatMap { try? ItemKey(self.schema, from: $0) }
+                Self.parseItem($0["PutRequest"]?["Item"]).flatMap { try? ItemKey(self.schema, from: $0) }
             }
             for write in writes where !left.contains(write.key) {
-                self.usage.add(write.record.item)
+                self.usage.addItem(write.record.item)
                 self.outcomes.append((write, .written))
             }
             return left.isEmpty ? [] : [writes.filter { left.contains($0.key) }]
@@ -139,8 +139,8 @@ struct BulkWriter {
         let message = json.errorMessage ?? "HTTP \(response.status)"
         if response.status >= 500 || Self.retryableErrors.contains(name) { return [writes] }
         if name == "ConditionalCheckFailedException" {
-            let old = Self.item(json["Item"])
-            self.usage.add(old)
+            let old = Self.parseItem(json["Item"])
+            self.usage.addItem(old)
             self.outcomes.append((writes[0], .conditionFailed(old: old)))
         } else if Self.rejectionErrors.contains(name) || response.status == 413 {
             // A batch error does not identify the rejected item, so retry each one alone.
@@ -152,7 +152,7 @@ struct BulkWriter {
         return []
     }
 
-    private static func item(_ json: JSONValue?) -> Item? {
-        json.flatMap { try? ItemJSON.read($0.serialized()) }
+    private static func parseItem(_ json: JSONValue?) -> Item? {
+        json.flatMap { try? ItemJSON.parseItem($0.serialized()) }
     }
 }

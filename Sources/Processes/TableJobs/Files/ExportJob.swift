@@ -25,7 +25,7 @@ struct ExportJob {
             named: context.request["S3Bucket"],
             in: String(region ?? "")
         )
-        let data = GzipObjectWriter(bucket, key: layout.dataKey)
+        let data = GzipObjectWriter(bucket, key: layout.dataFileKey)
         var job = ExportJob(context: context, layout: layout, bucket: bucket, data: data)
         try job.putObject([], named: "_started")
 
@@ -41,35 +41,35 @@ struct ExportJob {
             throw JobFailure("ValidationException", error.message)
         }
         for part in 0..<table.parts {
-            try job.export(part, of: table, filter)
+            try job.exportPart(part, of: table, filter: filter)
             try job.data.finishObject()
         }
-        return try job.finish(exportTime: table.restoreTime)
+        return try job.writeManifests(exportTime: table.restoreTime)
     }
 
-    private mutating func export(_ part: Int, of table: PointInTimeSource, _ filter: ExportFilter)
+    private mutating func exportPart(_ part: Int, of table: PointInTimeSource, filter: ExportFilter)
         throws(JobFailure)
     {
         let format = self.layout.format
         guard let since = self.layout.since else {
-            return try table.read(part: part) { (key, item) throws(JobFailure) in
+            return try table.forEachItem(inPart: part) { (key, item) throws(JobFailure) in
                 guard filter.matchesKey(key) else { return }
                 self.billedBytes += item.size
                 guard filter.matchesFilter(item) else { return }
-                try self.data.addLine { format.append(filter.projected(item), to: &$0) }
+                try self.data.addLine { format.appendItemLine(filter.applyProjection(to: item), to: &$0) }
                 self.countItem(inPart: part, of: table)
             }
         }
         let showsOld = self.layout.showsOldImages
-        try table.changes(since: since, part: part) { (key, old, new, time) throws(JobFailure) in
+        try table.forEachChange(since: since, part: part) { (key, old, new, time) throws(JobFailure) in
             guard filter.matchesKey(key), old != new, let latest = new ?? old else { return }
             self.billedBytes += latest.size
             guard filter.matchesFilter(latest) else { return }
             try self.data.addLine {
-                format.append(
-                    keys: key.keyItem(table.schema),
-                    old: showsOld ? old.map(filter.projected) : nil,
-                    new: new.map(filter.projected),
+                format.appendChangeLine(
+                    keys: key.keyOnlyItem(schema: table.schema),
+                    old: showsOld ? old.map(filter.applyProjection) : nil,
+                    new: new.map(filter.applyProjection),
                     at: time,
                     to: &$0
                 )
@@ -87,25 +87,25 @@ struct ExportJob {
         ])
     }
 
-    private func finish(exportTime: WallTime) throws(JobFailure) -> JSONValue {
+    private func writeManifests(exportTime: WallTime) throws(JobFailure) -> JSONValue {
         let billed = max(
             self.billedBytes,
             self.layout.since == nil ? 0 : Self.incrementalBilledBytesMin
         )
         let endTime = max(self.context.wall, self.layout.startTime)
-        let summary = self.layout.summary(
+        let summary = self.layout.makeSummaryManifest(
             exportTime: exportTime,
             endTime: endTime,
             itemCount: self.itemCount,
             billedBytes: billed
         )
-        let files = ExportLayout.manifest(of: self.data.files)
+        let files = ExportLayout.makeFilesManifest(of: self.data.files)
         for (name, manifest) in [("manifest-files", files), ("manifest-summary", summary)] {
-            try self.putObject(Array(Digest.checksum(of: manifest).utf8), named: name + ".md5")
+            try self.putObject(Array(Digest.base64MD5(of: manifest).utf8), named: name + ".md5")
             try self.putObject(manifest, named: name + ".json")
         }
         return [
-            "ExportManifest": .string(self.layout.key("manifest-summary.json")),
+            "ExportManifest": .string(self.layout.objectKey("manifest-summary.json")),
             "ItemCount": .integer(self.itemCount), "BilledSizeBytes": .integer(billed),
             "moment": .integer(exportTime.nanoseconds), "endTime": .integer(endTime.nanoseconds),
             "bytes": .integer(self.data.bytes), "files": .integer(self.data.files.count),
@@ -113,8 +113,8 @@ struct ExportJob {
     }
 
     private func putObject(_ bytes: [UInt8], named name: String) throws(JobFailure) {
-        _ = try JobFailure.catchingBucketErrors { () throws(BucketError) in
-            try self.bucket.write(bytes, to: self.layout.key(name))
+        _ = try JobFailure.mapBucketErrors { () throws(BucketError) in
+            try self.bucket.write(bytes, to: self.layout.objectKey(name))
         }
     }
 }

@@ -43,11 +43,11 @@ struct GzipObjectWriter {
         self.compressed += self.gzip.finish()
         let (key, object, count) = (self.key(self.files.count), self.compressed, self.lineCount)
         (self.gzip, self.compressed, self.lineCount) = (GzipWriter(), [], 0)
-        let etag = try JobFailure.catchingBucketErrors { [bucket] () throws(BucketError) in
+        let etag = try JobFailure.mapBucketErrors { [bucket] () throws(BucketError) in
             try bucket.write(object, to: key)
         }
         self.files.append(
-            .init(key: key, itemCount: count, md5: Digest.checksum(of: object), etag: etag)
+            .init(key: key, itemCount: count, md5: Digest.base64MD5(of: object), etag: etag)
         )
         self.bytes += object.count
     }

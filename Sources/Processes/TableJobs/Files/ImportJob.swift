@@ -11,7 +11,7 @@ enum ImportJob {
 
         var processed: Int { self.imported + self.rejections.count }
 
-        func json(_ input: InputObjectReader) -> JSONValue {
+        func encodeCounts(input: InputObjectReader) -> JSONValue {
             [
                 "ProcessedSizeBytes": .integer(input.processedBytes),
                 "ProcessedItemCount": .integer(self.processed),
@@ -24,42 +24,42 @@ enum ImportJob {
     static func run(_ context: JobContext) throws(JobFailure) -> JSONValue {
         let spec = context.spec["target"] ?? .null
         let target = try TargetTable(spec)
-        let rules = try target.itemRules(context)
+        let rules = try target.makeItemValidator(context)
         let unread = try InputObjectReader(
             context.request["S3BucketSource"],
-            format: self.format(context.request, rules),
+            format: self.parseInputFormat(of: context.request, rules: rules),
             compression: context.request["InputCompressionType"],
             region: target.region,
             context
         )
         var (input, counts) = (unread, Counts())
-        try TableLoader.load(spec, context) { (loader) throws(JobFailure) in
+        try TableLoader.loadTable(spec, context: context) { (loader) throws(JobFailure) in
             // The load restarts from the beginning if the table has lost its partitions.
             (input, counts) = (unread, Counts())
             for number in input.objects.indices {
-                input.open(number)
-                while let entry = try input.next() {
-                    switch self.validate(entry, against: rules) {
+                input.openObject(at: number)
+                while let entry = try input.nextEntry() {
+                    switch self.validateEntry(entry, against: rules) {
                     case .success(let (key, item)):
-                        try loader.add(key, item)
+                        try loader.addItem(key: key, item: item)
                         counts.imported += 1
                     case .failure(let error):
                         counts.rejections.add(error.message, at: input.position)
                     }
                     guard counts.processed % 256 == 0 else { continue }
                     context.reportProgress(
-                        input.progress.adding([
+                        input.progress.addingMembers([
                             "items": .integer(counts.imported),
-                            "errors": .integer(counts.rejections.count), "counts": counts.json(input),
+                            "errors": .integer(counts.rejections.count), "counts": counts.encodeCounts(input: input),
                         ])
                     )
                 }
             }
         }
-        var result = counts.json(input)
-        result["refusals"] = .array(counts.rejections.first)
+        var result = counts.encodeCounts(input: input)
+        result["refusals"] = .array(counts.rejections.firstRejections)
         guard counts.rejections.count > 0 else { return result }
-        return result.adding([
+        return result.addingMembers([
             "FailureCode": "ItemValidationError",
             "FailureMessage": .string(
                 "Some of the items failed validation checks and were not imported. Please check "
@@ -68,7 +68,7 @@ enum ImportJob {
         ])
     }
 
-    private static func validate(_ entry: InputObjectReader.Entry, against rules: ImportItemValidator)
+    private static func validateEntry(_ entry: InputObjectReader.Entry, against rules: ImportItemValidator)
         -> Result<(key: ItemKey, item: Item), ServiceError>
     {
         switch entry {
@@ -81,7 +81,7 @@ enum ImportJob {
         }
     }
 
-    private static func format(_ request: JSONValue, _ rules: ImportItemValidator) -> InputFormat {
+    private static func parseInputFormat(of request: JSONValue, rules: ImportItemValidator) -> InputFormat {
         guard request["InputFormat"] == "CSV" else {
             return request["InputFormat"] == "ION" ? .ion : .json
         }

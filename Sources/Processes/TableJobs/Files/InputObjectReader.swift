@@ -51,7 +51,7 @@ struct InputObjectReader {
     ) throws(JobFailure) {
         let bucket = try context.bucket(named: source?["S3Bucket"], in: region)
         self.bucket = bucket
-        self.objects = try JobFailure.catchingBucketErrors { () throws(BucketError) in
+        self.objects = try JobFailure.mapBucketErrors { () throws(BucketError) in
             try bucket.list(prefix: source?["S3KeyPrefix"]?.string ?? "")
         }
         self.totalBytes = self.objects.reduce(0) { $0 + $1.size }
@@ -60,7 +60,7 @@ struct InputObjectReader {
         self.items = ItemReader(format)
     }
 
-    mutating func open(_ number: Int) {
+    mutating func openObject(at number: Int) {
         self.number = number
         self.items = ItemReader(self.format)
         self.decompressor = self.codec.map(Decompressor.init)
@@ -86,7 +86,7 @@ struct InputObjectReader {
     }
 
     /// The next entry of the open object; nil at its end.
-    mutating func next() throws(JobFailure) -> Entry? {
+    mutating func nextEntry() throws(JobFailure) -> Entry? {
         while !self.isStopped {
             do throws(FormatError) {
                 if let record = try self.items.next() {
@@ -97,34 +97,34 @@ struct InputObjectReader {
                     }
                 }
             } catch {
-                return self.stop("\(error.message). Remainder of the file will not be processed.")
+                return self.abandonObject(reason: "\(error.message). Remainder of the file will not be processed.")
             }
             if self.isFinished { return nil }
             do {
                 try self.readNextChunk()
             } catch let error as BucketError {
                 guard error == .overwritten else { throw JobFailure(error.code, error.message) }
-                return self.stop(error.message)
+                return self.abandonObject(reason: error.message)
             } catch {
                 self.processedBytes -= min(self.offset, Self.pieceBytes)
-                return self.stop("The S3 object could not be decompressed")
+                return self.abandonObject(reason: "The S3 object could not be decompressed")
             }
         }
         return nil
     }
 
-    private mutating func stop(_ message: String) -> Entry {
+    private mutating func abandonObject(reason message: String) -> Entry {
         self.isStopped = true
         return .stopped(message)
     }
 
     private mutating func readNextChunk() throws {
-        if let piece = try self.decompressor?.next() { return self.items.append(piece) }
+        if let piece = try self.decompressor?.nextChunk() { return self.items.append(piece) }
         let object = self.objects[self.number]
         guard self.offset < object.size else {
             try self.decompressor?.finish()
             self.isFinished = true
-            return self.items.finish()
+            return self.items.finishInput()
         }
         if self.fetched.isEmpty {
             self.fetched = try self.bucket.read(object, from: self.offset)[...]
@@ -142,16 +142,16 @@ struct RejectedRecordLog {
     private static let keptMax = 100
 
     private(set) var count = 0
-    private(set) var first: [JSONValue] = []
+    private(set) var firstRejections: [JSONValue] = []
 
     mutating func add(_ message: String, at position: InputRecordPosition) {
         self.count += 1
-        guard self.first.count < Self.keptMax else { return }
+        guard self.firstRejections.count < Self.keptMax else { return }
         var rejection: JSONValue = ["key": .string(position.key)]
         rejection["itemIndex"] = position.index.map { .integer($0) }
         rejection["line"] = position.line.map { .integer($0) }
         // Truncate the message, because it may quote a value of any length.
         rejection["message"] = .string(String(decoding: message.utf8.prefix(500), as: UTF8.self))
-        self.first.append(rejection)
+        self.firstRejections.append(rejection)
     }
 }

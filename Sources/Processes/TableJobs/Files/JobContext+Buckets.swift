@@ -7,18 +7,18 @@ extension JobContext {
 
     func bucket(named name: JSONValue?, in region: String) throws(JobFailure) -> any Bucket {
         let location = BucketLocation(
-            folder: try self.spec.required("buckets", \.string),
+            folder: try self.spec.requiredField("buckets", as: \.string),
             s3: self.spec["s3"]?.string,
             region: region
         )
-        return try JobFailure.catchingBucketErrors { () throws(BucketError) in
+        return try JobFailure.mapBucketErrors { () throws(BucketError) in
             try location.bucket(named: name?.string ?? "")
         }
     }
 }
 
 extension JobFailure {
-    static func catchingBucketErrors<Result>(_ work: () throws(BucketError) -> Result) throws(JobFailure)
+    static func mapBucketErrors<Result>(_ work: () throws(BucketError) -> Result) throws(JobFailure)
         -> Result
     {
         do {

@@ -11,8 +11,8 @@ enum RestoreJob {
         // A run that falls back to an earlier restore time saves it, so that a retry uses the same
         // one. Loads only add items, so a later time would leave in items that were deleted in
         // between.
-        let name = XXHash64.hash(Array(try target.required("tableId", \.string).utf8))
-        let note = try wanted.required("folder", \.string) + "/moment-\(name)"
+        let name = XXHash64.hash(Array(try target.requiredField("tableId", as: \.string).utf8))
+        let note = try wanted.requiredField("folder", as: \.string) + "/moment-\(name)"
         if let noted = try? JSONValue(parsing: Files.read(note)) {
             wanted["moment"] = noted["moment"]
             wanted["orEarlier"] = false
@@ -20,26 +20,26 @@ enum RestoreJob {
         let source = try PointInTimeSource(wanted, context)
         if source.restoreTime.nanoseconds != wanted["moment"]?.uint64 {
             let noted: JSONValue = ["moment": .integer(source.restoreTime.nanoseconds)]
-            try JobFailure.catchingFiles { () throws(FileError) in
+            try JobFailure.mapFileErrors { () throws(FileError) in
                 try Files.write(noted.serialized(), to: note)
             }
         }
         var result = JSONValue.null
-        try TableLoader.load(target, context) { loader throws(JobFailure) in
-            result = try self.read(source, context, loader.add)
+        try TableLoader.loadTable(target, context: context) { loader throws(JobFailure) in
+            result = try self.readAllItems(from: source, context: context, loader.addItem)
         }
         try? Files.remove(note)
         return result
     }
 
-    static func verify(_ context: JobContext) throws(JobFailure) -> JSONValue {
+    static func verifyBackup(_ context: JobContext) throws(JobFailure) -> JSONValue {
         let source = try PointInTimeSource(context.spec["source"] ?? .null, context)
-        return try self.read(source, context) { _, _ in }
+        return try self.readAllItems(from: source, context: context) { _, _ in }
     }
 
-    private static func read(
-        _ source: PointInTimeSource,
-        _ context: JobContext,
+    private static func readAllItems(
+        from source: PointInTimeSource,
+        context: JobContext,
         _ visit: (ItemKey, Item) throws(JobFailure) -> Void
     ) throws(JobFailure) -> JSONValue {
         var (items, bytes) = (0, 0)
@@ -50,13 +50,13 @@ enum RestoreJob {
             ]
         }
         for part in 0..<source.parts {
-            try source.read(part: part) { key, item throws(JobFailure) in
+            try source.forEachItem(inPart: part) { key, item throws(JobFailure) in
                 try visit(key, item)
                 items += 1
                 bytes += item.size
                 guard items % 256 == 0 else { return }
                 context.reportProgress(
-                    counts.adding(["part": .integer(part), "parts": .integer(source.parts)])
+                    counts.addingMembers(["part": .integer(part), "parts": .integer(source.parts)])
                 )
             }
         }

@@ -39,24 +39,24 @@ final class TableLoader {
     ///
     /// `fill` runs again if the table loses its partitions meanwhile. If an earlier run already
     /// activated the table, `fill` runs only for its counts and nothing is loaded.
-    static func load(
+    static func loadTable(
         _ target: JSONValue,
-        _ context: JobContext,
-        _ fill: (TableLoader) throws(JobFailure) -> Void
+        context: JobContext,
+        fill: (TableLoader) throws(JobFailure) -> Void
     ) throws(JobFailure) {
         let target = try TargetTable(target)
         for attempt in 1...Self.attemptsMax {
             do throws(JobFailure) {
                 let loader = TableLoader(target, context)
                 try fill(loader)
-                return try loader.finish()
+                return try loader.flushAndActivate()
             } catch {
                 guard error == Self.partitionsLost, attempt < Self.attemptsMax else { throw error }
             }
         }
     }
 
-    func add(_ key: ItemKey, _ item: Item) throws(JobFailure) {
+    func addItem(key: ItemKey, item: Item) throws(JobFailure) {
         self.waiting.append((key, item))
         self.waitingBytes += item.bytes.count + key.bytes.count
         if self.waitingBytes >= Self.bytesMax { try self.flush() }
@@ -85,14 +85,14 @@ final class TableLoader {
 
     /// Sends items, and returns how many leading ones the node accepted.
     private func sendBatch(_ items: [Item]) throws(JobFailure) -> Int {
-        let body = LoadItemsRequest(self.target.known, items).body
+        let body = LoadItemsRequest(self.target.identity, items).body
         let response: JSONValue
         do throws(JobFailure) {
-            response = try self.context.send("LoadItems", bytes: body, in: self.target.region)
+            response = try self.context.sendRequest("LoadItems", bytes: body, in: self.target.region)
         } catch {
             guard error.code == "ResourceNotFoundException" else { throw error }
             // If the table still exists, the error means that its load has already ended.
-            _ = try self.target.describe(self.context)
+            _ = try self.target.fetchDescription(self.context)
             self.isFilled = true
             return 0
         }
@@ -100,10 +100,10 @@ final class TableLoader {
             throw Self.partitionsLost
         }
         self.placementID = response["Placing"]?.uint64
-        return try response.required("Taken", \.int)
+        return try response.requiredField("Taken", as: \.int)
     }
 
-    private func finish() throws(JobFailure) {
+    private func flushAndActivate() throws(JobFailure) {
         try self.flush()
         var end = self.target.requestFields
         // Zero matches no placement, so this job starts over if the table is being loaded again.
@@ -111,11 +111,11 @@ final class TableLoader {
         let served: Void? = try self.context.retry(for: Self.activationTimeout) {
             () throws(JobFailure) -> Void? in
             do throws(JobFailure) {
-                _ = try self.context.send("EndLoad", end, in: self.target.region)
+                _ = try self.context.sendRequest("EndLoad", end, in: self.target.region)
             } catch {
                 throw error.code == "ResourceInUseException" ? Self.partitionsLost : error
             }
-            return try self.target.describe(self.context)["TableStatus"] == "CREATING" ? nil : ()
+            return try self.target.fetchDescription(self.context)["TableStatus"] == "CREATING" ? nil : ()
         }
         guard served != nil else {
             let text = "the table was loaded but did not become active; see: atoll status"

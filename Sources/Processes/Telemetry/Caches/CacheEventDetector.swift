@@ -17,7 +17,7 @@ public struct CacheEventDetector {
 
     public mutating func detectEvents(
         in report: CacheReport,
-        sample: StaleSample?,
+        sample: CacheStalenessSample?,
         now: UInt64
     ) -> [(kind: TimelineEvent.Kind, text: String)] {
         var events: [(kind: TimelineEvent.Kind, text: String)] = []

@@ -13,10 +13,10 @@ struct CacheMetrics {
         }
     }
 
-    func write(_ page: inout PrometheusWriter) {
+    func writeMetrics(to page: inout PrometheusWriter) {
         guard !self.reports.isEmpty else { return }
-        self.writeNodes(&page)
-        self.writeTables(&page)
+        self.writeNodeMetrics(to: &page)
+        self.writeTableMetrics(to: &page)
         let samples = self.observations.compactMap { observation in
             observation.sample.map { (labels: observation.report.labels, sample: $0) }
         }
@@ -25,14 +25,14 @@ struct CacheMetrics {
             kind: .gauge,
             help: "Recently used cached items that were compared with their tables."
         )
-        for (labels, sample) in samples { page.sample(labels, .integer(sample.compared)) }
+        for (labels, sample) in samples { page.writeSample(labels, value: .integer(sample.compared)) }
         page.beginMetric(
             "dax_stale_items",
             kind: .gauge,
             help: "Compared items whose cached value differs from the table."
         )
         for (labels, sample) in samples {
-            page.sample(labels, sample.isInconclusive ? nil : .integer(sample.stale.count))
+            page.writeSample(labels, value: sample.isInconclusive ? nil : .integer(sample.stale.count))
         }
         page.beginMetric(
             "dax_stale_left_seconds",
@@ -41,22 +41,22 @@ struct CacheMetrics {
         )
         for (labels, sample) in samples where !sample.isInconclusive {
             let left = sample.longestLeft.map { JSONValue.decimal($0, places: 9) }
-            page.sample(labels, sample.stale.isEmpty ? 0 : left ?? .number("+Inf"))
+            page.writeSample(labels, value: sample.stale.isEmpty ? 0 : left ?? .number("+Inf"))
         }
     }
 
-    private func writeNodes(_ page: inout PrometheusWriter) {
+    private func writeNodeMetrics(to page: inout PrometheusWriter) {
         let nodes = self.nodes
         page.beginMetric("dax_node_ready", kind: .gauge, help: "1 if the DAX node is serving as primary or replica.")
         for (labels, node) in nodes {
-            page.sample(labels, ["primary", "replica"].contains(node.role) ? 1 : 0)
+            page.writeSample(labels, value: ["primary", "replica"].contains(node.role) ? 1 : 0)
         }
         page.beginMetric("dax_node_primary", kind: .gauge, help: "1 if the DAX node reports that it is the primary.")
         for (labels, node) in nodes where node.status != nil {
-            page.sample(labels, node.role == "primary" ? 1 : 0)
+            page.writeSample(labels, value: node.role == "primary" ? 1 : 0)
         }
         page.beginMetric("dax_items", kind: .gauge, help: "Entries in the DAX node's item cache.")
-        for (labels, node) in nodes { page.sample(labels, node.items.map { .integer($0) }) }
+        for (labels, node) in nodes { page.writeSample(labels, value: node.items.map { .integer($0) }) }
         let metrics: [((DaxNodeAPI.Status) -> JSONValue, String, PrometheusWriter.Kind, String)] = [
             ({ .integer($0.pages) }, "dax_pages", .gauge, "Entries in the DAX node's query cache."),
             (
@@ -74,11 +74,11 @@ struct CacheMetrics {
         ]
         for (field, name, kind, help) in metrics {
             page.beginMetric(name, kind: kind, help: help)
-            for (labels, node) in nodes { page.sample(labels, node.status.map(field)) }
+            for (labels, node) in nodes { page.writeSample(labels, value: node.status.map(field)) }
         }
     }
 
-    private func writeTables(_ page: inout PrometheusWriter) {
+    private func writeTableMetrics(to page: inout PrometheusWriter) {
         let rows = self.nodes.flatMap { labels, node in
             node.tables.map { (labels: labels + [("table", $0.name)], row: $0) }
         }
@@ -91,8 +91,8 @@ struct CacheMetrics {
             for (labels, row) in rows {
                 let (items, pages) =
                     isHit ? (row.itemHits, row.pageHits) : (row.itemMisses, row.pageMisses)
-                page.sample(labels + [("kind", "item")], count: items)
-                page.sample(labels + [("kind", "query")], count: pages)
+                page.writeSample(labels + [("kind", "item")], count: items)
+                page.writeSample(labels + [("kind", "query")], count: pages)
             }
         }
         page.beginMetric(
@@ -100,7 +100,7 @@ struct CacheMetrics {
             kind: .counter,
             help: "Read capacity units saved by cache hits."
         )
-        for (labels, row) in rows { page.sample(labels, .units(half: row.savedHalfUnits)) }
+        for (labels, row) in rows { page.writeSample(labels, value: .capacityUnits(halfUnits: row.savedHalfUnits)) }
     }
 }
 

@@ -10,8 +10,8 @@ import Topology
     public let telemetry: Telemetry
     private var cluster: ClusterContext { self.telemetry.cluster }
 
-    public func usage(in region: String?) async throws(APIError) -> SupervisorAPI.DaxUse {
-        if let region { try self.cluster.check(regions: [region]) }
+    public func reportUsage(in region: String?) async throws(APIError) -> SupervisorAPI.DaxUse {
+        if let region { try self.cluster.validateRegions([region]) }
         let clusters = await self.telemetry.caches.poll(in: region).map { observation in
             SupervisorAPI.DaxUse.Cluster(
                 observation.report,
@@ -26,7 +26,7 @@ import Topology
         -> SupervisorAPI.DaxFlush
     {
         let (table, region) = (request.table, request.region)
-        if let region { try self.cluster.check(regions: [region]) }
+        if let region { try self.cluster.validateRegions([region]) }
         let reports = await self.telemetry.caches.pollCounters().filter {
             region == nil || $0.region == region
         }
@@ -38,16 +38,16 @@ import Topology
         // A dead node comes back empty.
         let nodes = reports.flatMap(\.nodes).filter { $0.pid != nil }
         let results = await self.cluster.http.sendAll(
-            nodes.map { DaxNodeAPI.flush.request(.init { $0.table = table }, port: $0.port) }
+            nodes.map { DaxNodeAPI.flush.makeRequest(.init { $0.table = table }, port: $0.port) }
         )
-        func names(confirmed: Bool) -> [String] {
+        func nodeNames(confirmed: Bool) -> [String] {
             zip(nodes, results).filter { ((try? $1.get().status) == 200) == confirmed }.map(
                 \.0.name
             )
         }
         return SupervisorAPI.DaxFlush {
             $0.table = table
-            ($0.flushed, $0.unconfirmed) = (names(confirmed: true), names(confirmed: false))
+            ($0.flushed, $0.unconfirmed) = (nodeNames(confirmed: true), nodeNames(confirmed: false))
         }
     }
 
@@ -55,10 +55,10 @@ import Topology
     private func checkTableExists(_ table: String, in reports: [CacheReport]) async throws(APIError) {
         var known = reports.flatMap(\.nodes).flatMap(\.tables).map(\.name)
         guard !known.contains(table) else { return }
-        await self.telemetry.changes.poll()
-        known += reports.flatMap { self.telemetry.changes.summary.tableNames(in: $0.region) }
+        await self.telemetry.replication.poll()
+        known += reports.flatMap { self.telemetry.replication.summary.tableNames(in: $0.region) }
         guard !known.contains(table) else { return }
-        let clause = Suggestion.suffix(for: table, among: known, otherwise: "")
+        let clause = SpellingSuggestion.didYouMeanSuffix(for: table, among: known, otherwise: "")
         throw APIError(
             404,
             "there is no table \(table)" + clause,

@@ -12,7 +12,7 @@ import HTTPClient
     public struct Observation {
         public var report: CacheReport
         /// The staleness sample, or nil if no node listed its entries.
-        public var sample: StaleSample?
+        public var sample: CacheStalenessSample?
     }
 
     private static let sampleSize = 100
@@ -43,14 +43,14 @@ import HTTPClient
 
     /// Polls until the cluster stops.
     public func run(until isOver: @escaping @MainLoop () -> Bool) {
-        MainLoop.start {
+        MainLoop.startTask {
             while !isOver() {
                 self.latest = await self.poll()
                 if !isOver() { self.logChanges() }
                 // Without a cache, it shares the wake-up of the usage poll.
                 await self.loop.sleep(
                     milliseconds: self.latest.isEmpty
-                        ? UsageCollector.millisecondsToNextRound : ChangePollInterval.interval
+                        ? UsageCollector.millisecondsToNextRound : ReplicationPollInterval.interval
                 )
             }
         }
@@ -74,12 +74,12 @@ import HTTPClient
     @discardableResult
     public func pollCounters() async -> [CacheReport] {
         let reports = await self.clusters()
-        self.counters.record(reports, now: self.loop.now)
+        self.counters.recordReports(reports, now: self.loop.now)
         return reports
     }
 
-    func takeSavings() -> (savings: [CacheCounterTracker.Saving], ended: [String]) {
-        self.counters.takeSavings()
+    func takeSavedCapacity() -> (savings: [CacheCounterTracker.SavedReadCapacity], ended: [String]) {
+        self.counters.takeSavedCapacity()
     }
 
     public func poll(in region: String? = nil) async -> [Observation] {
@@ -90,21 +90,21 @@ import HTTPClient
         return observations
     }
 
-    private func sampleStaleness(of report: CacheReport) async -> StaleSample? {
+    private func sampleStaleness(of report: CacheReport) async -> CacheStalenessSample? {
         let busiest = self.counters.busiestNode(of: report)
         guard let port = report.nodes.first(where: { $0.name == busiest })?.port,
-            let entries = await self.entries(at: port, limit: Self.sampleSize)
+            let entries = await self.fetchCacheEntries(port: port, limit: Self.sampleSize)
         else { return nil }
-        let stored = await self.storedItems(for: entries, in: report.region)
+        let stored = await self.fetchStoredItems(for: entries, in: report.region)
         let differ = zip(entries, stored).contains { entry, stored in
-            stored.flatMap { StaleSample.differs(entry, $0) } == true
+            stored.flatMap { CacheStalenessSample.entryDiffers(entry, from: $0) } == true
         }
         // List twice as many, because other entries have been used in the meantime.
-        let again = differ ? await self.entries(at: port, limit: 2 * Self.sampleSize) : []
-        return again.map { StaleSample(entries, stored: stored, again: $0) }
+        let again = differ ? await self.fetchCacheEntries(port: port, limit: 2 * Self.sampleSize) : []
+        return again.map { CacheStalenessSample(entries, stored: stored, again: $0) }
     }
 
-    private func entries(at port: UInt16, limit: Int) async -> [DaxNodeAPI.Entry]? {
+    private func fetchCacheEntries(port: UInt16, limit: Int) async -> [DaxNodeAPI.Entry]? {
         let request = DaxNodeAPI.EntriesRequest { $0.limit = limit }
         return await self.http.call(
             DaxNodeAPI.entries,
@@ -116,7 +116,7 @@ import HTTPClient
 
     /// Fetches the entries' current items from their partition leaders; older binaries lack this
     /// route.
-    private func storedItems(for entries: [DaxNodeAPI.Entry], in region: String) async -> [NodeAPI.Peek
+    private func fetchStoredItems(for entries: [DaxNodeAPI.Entry], in region: String) async -> [NodeAPI.Peek
         .Item?]
     {
         guard !entries.isEmpty else { return [] }
@@ -126,10 +126,10 @@ import HTTPClient
         }
         let results = await self.http.sendAll(
             self.nodePorts(region).map {
-                NodeAPI.peek.request(body, port: $0, timeoutMilliseconds: 1_000)
+                NodeAPI.peek.makeRequest(body, port: $0, timeoutMilliseconds: 1_000)
             }
         )
-        let responses = results.compactMap { NodeAPI.peek.response($0)?.items }
+        let responses = results.compactMap { NodeAPI.peek.decodeResponse($0)?.items }
             .filter { $0.count == entries.count }
         return entries.indices.map { index in responses.compactMap { $0[index] }.first }
     }
@@ -143,11 +143,11 @@ import HTTPClient
             guard let region = regions.firstIndex(of: report.region) else { return nil }
             var cache = TimelineSample.Cache(report.name, region: region)
             cache.nodes = report.nodes.map { TimelineSample.Cache.Node($0.name, state: $0.role) }
-            let recent = self.counters.recentCounts(of: report)
+            let recent = self.counters.recentHitsAndMisses(of: report)
             (cache.hits, cache.misses) = (recent?.hits, recent?.misses)
             guard let sample = observation.sample, !sample.isInconclusive else { return cache }
             (cache.compared, cache.stale) = (UInt64(sample.compared), UInt64(sample.stale.count))
-            cache.left = sample.longestLeft.map { $0 / 1_000 }
+            cache.staleTimeRemaining = sample.longestLeft.map { $0 / 1_000 }
             cache.examples = sample.stale.prefix(Self.examplesMax).map(\.timelineJSON)
             return cache
         }

@@ -22,14 +22,14 @@ struct ComparedTable {
     }
 
     /// A table of one region has nothing to be compared with.
-    private var isAlone: Bool {
+    private var isSingleRegion: Bool {
         !self.isVerify && self.table.members.count < 2 && self.table.others.isEmpty
     }
     /// Whether the request selected only one of the table's several regions.
-    private var isSingledOut: Bool { self.table.members.count == 1 && !self.table.others.isEmpty }
+    private var hasOneRegionSelected: Bool { self.table.members.count == 1 && !self.table.others.isEmpty }
 
     /// Whether waiting longer would change nothing.
-    func isFinal(isReachable: (String) -> Bool) -> Bool {
+    func isComparisonFinal(isReachable: (String) -> Bool) -> Bool {
         let isWaiting = self.table.members.contains { member in
             switch member.state {
             case .present, .lost: false
@@ -38,25 +38,25 @@ struct ComparedTable {
             }
         }
         let isCompared = self.comparison.isEqual || self.table.present.isEmpty
-        return self.isAlone || !isWaiting && isCompared
+        return self.isSingleRegion || !isWaiting && isCompared
     }
 
-    func result(timeout: UInt64) -> Diff.Outcome {
-        guard !self.isAlone else { return .equal }
-        guard self.comparison.differences(timeout: timeout).isEmpty else { return .different }
-        let isComplete = !self.isSingledOut && self.table.members.count == self.table.present.count
+    func comparisonOutcome(timeout: UInt64) -> Diff.Outcome {
+        guard !self.isSingleRegion else { return .equal }
+        guard self.comparison.persistentDifferences(timeout: timeout).isEmpty else { return .different }
+        let isComplete = !self.hasOneRegionSelected && self.table.members.count == self.table.present.count
         return isComplete && self.comparison.isEqual ? .equal : .undecided
     }
 
-    func report(timeout: UInt64, now: UInt64) -> Diff.Table {
-        let result = self.result(timeout: timeout)
-        let differences = self.comparison.differences(timeout: timeout)
+    func makeReport(timeout: UInt64, now: UInt64) -> Diff.Table {
+        let result = self.comparisonOutcome(timeout: timeout)
+        let differences = self.comparison.persistentDifferences(timeout: timeout)
         let counts = Set(self.table.members.map(\.partitions.count)).subtracting([0])
         var report = Diff.Table()
         (report.table, report.result, report.equal) = (self.table.name, result, result == .equal)
         report.partitions = counts.count == 1 ? counts.first : nil
-        report.regions = zip(self.comparison.regions, self.digests).map(self.totals)
-        report.notCompared = self.notCompared(now: now)
+        report.regions = zip(self.comparison.regions, self.digests).map(self.regionTotals)
+        report.notCompared = self.skippedRegions(now: now)
         (report.separateFrom, report.lostReplica) = (self.table.separate, self.table.isLostReplica)
         report.differencesFound = differences.count
         report.differences = differences.prefix(Self.differencesMax).map(\.message)
@@ -70,7 +70,7 @@ struct ComparedTable {
         report.regions = self.table.members.map { member in
             let index = self.comparison.regions.firstIndex(of: member.region)
             let digests = index.map { self.digests[$0] } ?? []
-            var region = self.totals(member.region, digests)
+            var region = self.regionTotals(of: member.region, digests: digests)
             region.items = digests.map(\.items).reduce(0, +)
             region.bytes = digests.map(\.bytes).reduce(0, +)
             return region
@@ -87,7 +87,7 @@ struct ComparedTable {
         self.table.members.first { $0.region == region }?.partitions ?? []
     }
 
-    private func totals(_ region: String, _ digests: [PartitionDigest]) -> Diff.Region {
+    private func regionTotals(of region: String, digests: [PartitionDigest]) -> Diff.Region {
         // During a split or merge, both parent and child partitions may have responded.
         let spans = digests.map(\.span).sorted()
         let isComplete = KeySpan.all.split(at: spans.dropFirst().map(\.from)) == spans
@@ -99,10 +99,10 @@ struct ComparedTable {
     }
 
     /// Which regions, or partitions of them, could not be compared, and why.
-    private func notCompared(now: UInt64) -> [Diff.Skipped] {
-        guard !self.isAlone else { return [] }
+    private func skippedRegions(now: UInt64) -> [Diff.Skipped] {
+        guard !self.isSingleRegion else { return [] }
         var left: [Diff.Skipped] = []
-        func skip(
+        func addSkipped(
             _ region: String,
             _ reason: String,
             _ fill: (inout Diff.Skipped) -> Void = { _ in }
@@ -111,24 +111,24 @@ struct ComparedTable {
             (entry.region, entry.reason) = (region, reason)
             left.append(entry)
         }
-        if self.isSingledOut { skip(self.table.members[0].region, "alone") }
+        if self.hasOneRegionSelected { addSkipped(self.table.members[0].region, "alone") }
         for member in self.table.members {
             switch member.state {
             case .present: break
-            case .joining: skip(member.region, "joining")
-            case .lost: skip(member.region, "lost")
+            case .joining: addSkipped(member.region, "joining")
+            case .lost: addSkipped(member.region, "lost")
             case .silent(let heardAt):
                 let silence = heardAt.map { (now - min(now, $0)) / 1_000_000 }
-                skip(member.region, "silent") { $0.heardMs = .some(silence) }
+                addSkipped(member.region, "silent") { $0.heardMs = .some(silence) }
             }
         }
         for (region, digests) in zip(self.comparison.regions, self.digests) {
-            let covered = KeySpan.merged(digests.map(\.span))
+            let covered = KeySpan.mergeOverlapping(digests.map(\.span))
             let partitions = self.partitions(in: region).enumerated().filter { _, span in
                 !covered.contains { $0.contains(span) }
                     && self.comparison.unseen.contains { $0.intersection(with: span) != nil }
             }.map { $0.offset + 1 }
-            if !partitions.isEmpty { skip(region, "leaderless") { $0.partitions = partitions } }
+            if !partitions.isEmpty { addSkipped(region, "leaderless") { $0.partitions = partitions } }
         }
         return left
     }

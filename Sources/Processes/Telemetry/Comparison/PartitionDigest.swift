@@ -46,16 +46,16 @@ struct AlignedDigestRange {
     var slices: [KeySpan]
 
     /// Returns the ranges in key order, omitting keys for which some region has no digest.
-    static func all(_ responses: [[PartitionDigest]]) -> [AlignedDigestRange] {
+    static func alignRanges(of responses: [[PartitionDigest]]) -> [AlignedDigestRange] {
         let buckets = responses.map { digests in
             Dictionary(digests.flatMap(\.buckets).map { ($0.span.from, $0) }) { first, _ in first }
         }
-        var stretches: [AlignedDigestRange] = []
+        var ranges: [AlignedDigestRange] = []
         for start in buckets.first?.keys.sorted() ?? []
-        where start >= stretches.last?.span.to ?? start {
-            if let stretch = AlignedDigestRange(from: start, buckets) { stretches.append(stretch) }
+        where start >= ranges.last?.span.to ?? start {
+            if let range = AlignedDigestRange(from: start, buckets) { ranges.append(range) }
         }
-        return stretches
+        return ranges
     }
 
     /// Adds buckets in the region that is furthest behind, until all regions end at the same

@@ -29,16 +29,16 @@ public struct ComparisonRequest {
 /// the user's timeout, has passed.
 @MainLoop final class RegionDiffRun {
     private let telemetry: Telemetry
-    private var processes: Processes { self.telemetry.processes }
+    private var processes: ClusterProcessManager { self.telemetry.processes }
     private var cluster: ClusterContext { self.telemetry.cluster }
     private let request: ComparisonRequest
     private let startedAt: UInt64
-    private let requestedAt = TimeText.now
+    private let requestedAt = LocalTimeFormat.now
     private let timeout: UInt64
     private var running: [ComparedTable] = []
-    private var cut: CommittedCut?
+    private var watermarks: ReplicationWatermarks?
     /// The regions that are permanently lost, and therefore neither send nor receive changes.
-    private var lost: Set<String> = []
+    private var lostRegions: Set<String> = []
 
     private static let slicesMax = 64
     private static let keysMax = 200_000
@@ -55,15 +55,15 @@ public struct ComparisonRequest {
     func run() async -> SupervisorAPI.Diff {
         let deadline = self.startedAt + (self.request.wait ?? self.timeout)
         while true {
-            await self.telemetry.changes.poll()
-            self.lost = await self.telemetry.replicas.deadRegions()
+            await self.telemetry.replication.poll()
+            self.lostRegions = await self.telemetry.replicas.permanentlyLostRegions()
             self.refreshTables()
             for index in self.running.indices where !self.running[index].comparison.isEqual {
                 self.running[index] = await self.advanceComparison(self.running[index])
             }
             let now = self.cluster.loop.now
             let isDecided = self.running.allSatisfy {
-                $0.comparison.isDecided(timeout: self.timeout)
+                $0.comparison.areDifferencesFinal(timeout: self.timeout)
             }
             let isOver = now >= deadline + (isDecided ? 0 : self.timeout + Self.overtime)
             if self.isFinal || isOver || self.cluster.isStopping { return self.report }
@@ -73,8 +73,8 @@ public struct ComparisonRequest {
 
     /// Refreshes the list of tables, and restarts the comparison of any whose regions changed.
     private func refreshTables() {
-        let summary = self.telemetry.changes.summary
-        let tables = summary.tables(among: self.request.regions, lost: self.lost).filter {
+        let summary = self.telemetry.replication.summary
+        let tables = summary.replicaSets(among: self.request.regions, lost: self.lostRegions).filter {
             self.request.table == nil || $0.name == self.request.table
         }
         let former = Dictionary(grouping: self.running, by: \.table.name)
@@ -84,14 +84,14 @@ public struct ComparisonRequest {
             running.table = table
             return running
         }
-        if self.cut == nil, !tables.isEmpty {
-            self.cut = CommittedCut(tables, summary)
+        if self.watermarks == nil, !tables.isEmpty {
+            self.watermarks = ReplicationWatermarks(tables, summary)
         }
     }
 
-    private var missing: [CommittedCut.Route] {
-        (self.cut?.missing(self.telemetry.changes.summary) ?? []).filter {
-            !self.lost.contains($0.source) && !self.lost.contains($0.destination)
+    private var laggingRoutes: [ReplicationWatermarks.Route] {
+        (self.watermarks?.laggingRoutes(in: self.telemetry.replication.summary) ?? []).filter {
+            !self.lostRegions.contains($0.source) && !self.lostRegions.contains($0.destination)
         }
     }
 
@@ -101,8 +101,8 @@ public struct ComparisonRequest {
         guard !self.running.isEmpty else {
             return self.request.table == nil || self.request.wait == nil
         }
-        return (self.missing.isEmpty || self.request.wait == 0)
-            && self.running.allSatisfy { $0.isFinal(isReachable: self.processes.hasReachableNode) }
+        return (self.laggingRoutes.isEmpty || self.request.wait == 0)
+            && self.running.allSatisfy { $0.isComparisonFinal(isReachable: self.processes.hasReachableNode) }
     }
 
     // MARK: Polling
@@ -112,43 +112,43 @@ public struct ComparisonRequest {
         let regions = running.comparison.regions
         guard !regions.isEmpty else { return running }
         let table = running.table.name
-        let (digests, leaders) = await self.digests(of: table, in: regions)
+        let (digests, leaders) = await self.fetchDigests(of: table, in: regions)
         running.digests = digests
         running.comparison.recordDigests(digests)
-        let slices = running.comparison.slicesToRead(max: Self.slicesMax)
+        let slices = running.comparison.rangesToCompareByKey(max: Self.slicesMax)
         for slice in slices {
-            guard let keys = await self.keys(of: table, slice, leaders) else { continue }
+            guard let keys = await self.fetchKeyVersions(of: table, in: slice, leaders: leaders) else { continue }
             running.comparison.recordKeys(keys, of: slice, now: self.cluster.loop.now)
         }
         if !slices.isEmpty, running.comparison.isEqual {
             // Refresh the counts, so that they describe the converged state.
-            running.digests = await self.digests(of: table, in: regions).digests
+            running.digests = await self.fetchDigests(of: table, in: regions).digests
         }
         return running
     }
 
     /// Where the keys of one partition can be read.
-    private struct Leader {
+    private struct PartitionLeader {
         var span: KeySpan
         var partition: UInt64
         var port: UInt16
     }
 
     /// Returns the partition digests and their leaders, by region.
-    private func digests(
+    private func fetchDigests(
         of table: String,
         in regions: [String]
-    ) async -> (digests: [[PartitionDigest]], leaders: [[Leader]]) {
+    ) async -> (digests: [[PartitionDigest]], leaders: [[PartitionLeader]]) {
         var digests = [[UInt64: PartitionDigest]](repeating: [:], count: regions.count)
-        var leaders = [[Leader]](repeating: [], count: regions.count)
+        var leaders = [[PartitionLeader]](repeating: [], count: regions.count)
         let nodes = self.processes.nodes
-        let responses = await self.processes.poll(NodeAPI.digests, .init { $0.table = table })
+        let responses = await self.processes.pollNodes(NodeAPI.digests, request: .init { $0.table = table })
         for (node, response) in zip(nodes, responses) {
             guard let region = regions.firstIndex(of: node.region) else { continue }
             for entry in response?.partitions ?? [] where entry.leader {
                 let (id, digest) = (entry.id, PartitionDigest(entry))
                 digests[region][id] = digest
-                leaders[region].append(Leader(span: digest.span, partition: id, port: node.port))
+                leaders[region].append(PartitionLeader(span: digest.span, partition: id, port: node.port))
             }
         }
         return (digests.map { Array($0.values) }, leaders)
@@ -156,12 +156,12 @@ public struct ComparisonRequest {
 
     /// Reads a key range in each region, across all partitions that overlap it; nil if one of them
     /// has lost its leader or the range exceeds `keysMax`.
-    private func keys(
+    private func fetchKeyVersions(
         of table: String,
-        _ slice: KeySpan,
-        _ leaders: [[Leader]]
-    ) async -> [[KeyState]]? {
-        var keys = [[KeyState]](repeating: [], count: leaders.count)
+        in slice: KeySpan,
+        leaders: [[PartitionLeader]]
+    ) async -> [[ItemVersionDigest]]? {
+        var keys = [[ItemVersionDigest]](repeating: [], count: leaders.count)
         var next = leaders.map { _ in slice.from }
         while true {
             var pending: [(region: Int, end: String, request: HTTPClient.Request)] = []
@@ -174,24 +174,24 @@ public struct ComparisonRequest {
                     ($0.table, $0.partition, $0.from) = (table, leader.partition, from)
                     $0.to = end == KeySpan.all.to ? nil : end
                 }
-                pending.append((region, end, NodeAPI.digestKeys.request(page, port: leader.port)))
+                pending.append((region, end, NodeAPI.digestKeys.makeRequest(page, port: leader.port)))
             }
             guard !pending.isEmpty else { return keys }
             for (pending, result) in zip(pending, await self.cluster.http.sendAll(pending.map(\.request)))
             {
-                guard let page = NodeAPI.digestKeys.response(result),
+                guard let page = NodeAPI.digestKeys.decodeResponse(result),
                     keys[pending.region].count < Self.keysMax
                 else { return nil }
-                keys[pending.region] += page.keys.map { KeyState($0) }
+                keys[pending.region] += page.keys.map { ItemVersionDigest($0) }
                 next[pending.region] = page.next ?? pending.end
             }
         }
     }
 
     private var report: SupervisorAPI.Diff {
-        let (now, missing) = (self.cluster.loop.now, self.missing)
+        let (now, missing) = (self.cluster.loop.now, self.laggingRoutes)
         var report = SupervisorAPI.Diff()
-        report.tables = self.running.map { $0.report(timeout: self.timeout, now: now) }
+        report.tables = self.running.map { $0.makeReport(timeout: self.timeout, now: now) }
         let results = report.tables.map(\.result)
         let isPending = (self.request.wait ?? 0) > 0 && !missing.isEmpty
         if isPending || results.contains(.undecided) { report.result = .undecided }
@@ -199,13 +199,13 @@ public struct ComparisonRequest {
         (report.equal, report.drained) = (report.result == .equal, missing.isEmpty)
         (report.asOfNs, report.waitedMs) = (self.requestedAt, (now - self.startedAt) / 1_000_000)
         report.backlogChanges = missing.reduce(0) { $0 + $1.missing }
-        (report.missing, report.stranded) = (missing.map(\.message), self.telemetry.stranded())
+        (report.missing, report.stranded) = (missing.map(\.message), self.telemetry.unreplicatedData())
         return report
     }
 }
 
 extension Telemetry {
-    public func compare(_ request: ComparisonRequest) async -> SupervisorAPI.Diff {
+    public func compareRegions(_ request: ComparisonRequest) async -> SupervisorAPI.Diff {
         await RegionDiffRun(request, of: self).run()
     }
 
@@ -214,10 +214,10 @@ extension Telemetry {
         var longest: UInt64 = 0
         for (target, node) in self.processes.nodes.enumerated() where regions.contains(node.region)
         {
-            for (source, link) in self.processes.plan.links.inbound(to: target)
+            for (source, link) in self.processes.plan.links.inboundLinks(to: target)
             where !link.isCut && regions.contains(self.processes.nodes[source].region) {
                 let isLossy = link.lossPerMillion > 0
-                let lossy = isLossy ? Link.retransmissionDelay(latency: link.latency) : 0
+                let lossy = isLossy ? EmulatedLink.retransmissionDelay(latency: link.latency) : 0
                 longest = max(longest, link.latency + link.jitter + lossy)
             }
         }

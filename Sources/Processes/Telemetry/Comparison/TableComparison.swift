@@ -11,14 +11,14 @@ public import ClusterReports
 /// The result does not depend on the regions' clocks, their partition boundaries, or concurrent
 /// splits and merges.
 public struct TableComparison: Sendable {
-    private struct Slice {
+    private struct DifferingRange {
         /// The newest version of each differing key when the slice was first read.
-        var newest: [String: KeyState] = [:]
+        var newest: [String: ItemVersionDigest] = [:]
         var differences: [KeyDifference] = []
         var firstReadAt: UInt64?
         var readAt: UInt64 = 0
 
-        func isDecided(_ timeout: UInt64) -> Bool {
+        func hasDiffered(forAtLeast timeout: UInt64) -> Bool {
             self.firstReadAt.map { self.readAt >= $0 + timeout } ?? false
         }
     }
@@ -28,7 +28,7 @@ public struct TableComparison: Sendable {
     /// The key ranges that no single poll has yet covered in all regions.
     public private(set) var unseen = [KeySpan.all]
     /// The slices that may still differ.
-    private var open: [KeySpan: Slice] = [:]
+    private var open: [KeySpan: DifferingRange] = [:]
     private var rounds = 0
 
     public init(regions: [String]) { self.regions = regions }
@@ -37,16 +37,16 @@ public struct TableComparison: Sendable {
     public mutating func recordDigests(_ responses: [[PartitionDigest]]) {
         precondition(responses.count == self.regions.count)
         self.rounds += 1
-        let stretches = AlignedDigestRange.all(responses)
-        var equal = KeySpan.merged(stretches.filter(\.isEqual).map(\.span))[...]
+        let ranges = AlignedDigestRange.alignRanges(of: responses)
+        var equal = KeySpan.mergeOverlapping(ranges.filter(\.isEqual).map(\.span))[...]
         for slice in self.open.keys.sorted() {
             equal = equal.drop { $0.to <= slice.from }
             if equal.first?.contains(slice) == true { self.open[slice] = nil }
         }
-        for slice in stretches.filter({ !$0.isEqual }).flatMap(\.slices) {
-            for part in self.unseen.compactMap(slice.intersection) { self.open[part] = Slice() }
+        for slice in ranges.filter({ !$0.isEqual }).flatMap(\.slices) {
+            for part in self.unseen.compactMap(slice.intersection) { self.open[part] = DifferingRange() }
         }
-        for seen in KeySpan.merged(stretches.map(\.span)) {
+        for seen in KeySpan.mergeOverlapping(ranges.map(\.span)) {
             self.unseen = self.unseen.flatMap { $0.subtracting(seen) }
         }
     }
@@ -55,7 +55,7 @@ public struct TableComparison: Sendable {
     ///
     /// Even under writes, most slices match by digest within a few rounds, so only the rest are
     /// worth reading.
-    public func slicesToRead(max limit: Int) -> [KeySpan] {
+    public func rangesToCompareByKey(max limit: Int) -> [KeySpan] {
         guard self.open.count <= limit || self.rounds > Self.digestRounds else { return [] }
         let sorted = self.open.sorted { ($0.value.readAt, $0.key) < ($1.value.readAt, $1.key) }
         return sorted.prefix(limit).map(\.key)
@@ -64,17 +64,17 @@ public struct TableComparison: Sendable {
     private static let digestRounds = 4
 
     /// Records each region's keys for one slice.
-    public mutating func recordKeys(_ keys: [[KeyState]], of id: KeySpan, now: UInt64) {
+    public mutating func recordKeys(_ keys: [[ItemVersionDigest]], of id: KeySpan, now: UInt64) {
         precondition(keys.count == self.regions.count)
         guard var slice = self.open[id] else { return }
-        var differences = KeyDifference.all(Array(zip(self.regions, keys)))
+        var differences = KeyDifference.findDifferences(among: Array(zip(self.regions, keys)))
         if slice.firstReadAt == nil {
             slice.firstReadAt = now
             for difference in differences { slice.newest[difference.key] = difference.newest }
         } else {
             let newest = slice.newest
             differences.removeAll { difference in
-                newest[difference.key].map(difference.hasReached) ?? true
+                newest[difference.key].map(difference.allRegionsHave) ?? true
             }
             let left = Set(differences.map(\.key))
             slice.newest = slice.newest.filter { left.contains($0.key) }
@@ -93,13 +93,13 @@ public struct TableComparison: Sendable {
     var differingSlices: Int { self.open.count }
 
     /// Whether every remaining difference has persisted for the timeout.
-    public func isDecided(timeout: UInt64) -> Bool {
-        self.open.values.allSatisfy { $0.isDecided(timeout) }
+    public func areDifferencesFinal(timeout: UInt64) -> Bool {
+        self.open.values.allSatisfy { $0.hasDiffered(forAtLeast: timeout) }
     }
 
     /// Returns the differences that have persisted for the timeout, in slice order.
-    public func differences(timeout: UInt64) -> [KeyDifference] {
-        self.open.filter { $0.value.isDecided(timeout) }.sorted { $0.key < $1.key }
+    public func persistentDifferences(timeout: UInt64) -> [KeyDifference] {
+        self.open.filter { $0.value.hasDiffered(forAtLeast: timeout) }.sorted { $0.key < $1.key }
             .flatMap(\.value.differences)
     }
 }

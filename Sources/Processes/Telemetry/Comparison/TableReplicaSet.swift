@@ -37,22 +37,22 @@ public struct TableReplicaSet: Equatable, Sendable {
 extension ClusterReplicationSummary {
     /// Returns the tables in the selected regions, sorted by name; `lost` regions can never serve
     /// again.
-    public func tables(among regions: Set<String>, lost: Set<String> = []) -> [TableReplicaSet] {
+    public func replicaSets(among regions: Set<String>, lost: Set<String> = []) -> [TableReplicaSet] {
         var byName: [String: [TableReplicaSet]] = [:]
         // Responding regions come first, because their replica lists are the most current.
-        let reporters = self.regionStates.filter(\.isPresent) + self.regionStates.filter { !$0.isPresent }
+        let reporters = self.regionStates.filter(\.isResponding) + self.regionStates.filter { !$0.isResponding }
         for reporter in reporters {
             for (name, table) in reporter.tables {
                 let isKnown = byName[name, default: []].contains { other in
                     other.members.contains { member in
                         // A silent region's replica may have been removed since it last responded.
                         member.region == reporter.name
-                            || !reporter.isPresent && table.regions[member.region] != nil
+                            || !reporter.isResponding && table.regions[member.region] != nil
                     }
                 }
                 guard !isKnown else { continue }
                 byName[name, default: []].append(
-                    self.replicaSet(name, table, by: reporter.name, lost: lost)
+                    self.makeReplicaSet(named: name, table: table, reportedBy: reporter.name, lost: lost)
                 )
             }
         }
@@ -69,27 +69,27 @@ extension ClusterReplicationSummary {
         }
     }
 
-    private func replicaSet(
-        _ name: String,
-        _ table: NodeReplicationReport.Table,
-        by reporter: String,
+    private func makeReplicaSet(
+        named name: String,
+        table: NodeReplicationReport.Table,
+        reportedBy reporter: String,
         lost: Set<String>
     ) -> TableReplicaSet {
-        let members = self.regionStates.compactMap { account -> TableReplicaSet.Member? in
-            let isJoining = table.regions[account.name]
-            guard isJoining != nil || account.name == reporter else { return nil }
+        let members = self.regionStates.compactMap { region -> TableReplicaSet.Member? in
+            let isJoining = table.regions[region.name]
+            guard isJoining != nil || region.name == reporter else { return nil }
             let state: TableReplicaSet.State =
-                if lost.contains(account.name) {
+                if lost.contains(region.name) {
                     .lost
-                } else if !account.isPresent {
-                    .silent(heardAt: account.heardAt)
-                } else if isJoining == true || account.tables[name] == nil {
+                } else if !region.isResponding {
+                    .silent(heardAt: region.lastResponseAt)
+                } else if isJoining == true || region.tables[name] == nil {
                     .joining
                 } else {
                     .present
                 }
-            let partitions = account.tables[name]?.serving.map(\.span) ?? []
-            return .init(region: account.name, state: state, partitions: partitions)
+            let partitions = region.tables[name]?.serving.map(\.span) ?? []
+            return .init(region: region.name, state: state, partitions: partitions)
         }
         return TableReplicaSet(name: name, members: members, isLostReplica: table.isLost)
     }

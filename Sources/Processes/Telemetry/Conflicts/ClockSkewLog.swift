@@ -6,7 +6,7 @@ public import Topology
 /// timestamp they have seen, so nodes with correct clocks propagate it.
 public struct ClockSkewLog: Equatable, Sendable {
     /// An interval in which one clock had one skew setting, in nanoseconds since 1970.
-    public struct Span: Equatable, Sendable {
+    public struct SkewInterval: Equatable, Sendable {
         public var node: String
         public var region: String
         public var effect: ClockSettings
@@ -15,7 +15,7 @@ public struct ClockSkewLog: Equatable, Sendable {
         public var until: UInt64?
 
         /// Returns the clock's error at a time, which is negative if it was behind.
-        public func error(at time: UInt64) -> Int {
+        public func clockOffset(at time: UInt64) -> Int {
             let milliseconds = (time - min(time, self.from)) / 1_000_000
             return Int(self.effect.offsetNanoseconds) + Int(milliseconds)
                 * Int(self.effect.driftPPM)
@@ -27,10 +27,10 @@ public struct ClockSkewLog: Equatable, Sendable {
 
         /// Returns the error at `time` or at the interval's earlier end, or nil if the interval
         /// starts later.
-        fileprivate func lastError(by time: UInt64) -> (error: Int, at: UInt64)? {
+        fileprivate func lastClockOffset(by time: UInt64) -> (error: Int, at: UInt64)? {
             guard self.from <= time else { return nil }
             let last = min(self.until ?? time, time)
-            return (self.error(at: last), last)
+            return (self.clockOffset(at: last), last)
         }
     }
 
@@ -43,38 +43,38 @@ public struct ClockSkewLog: Equatable, Sendable {
     }
 
     /// How many nodes each region has.
-    private var sizes: [String: Int]
-    public private(set) var spans: [Span] = []
+    private var nodeCounts: [String: Int]
+    public private(set) var spans: [SkewInterval] = []
 
     private static let spansMax = 2_000
 
     /// - Parameter regions: the region of each node.
     public init(regions: [String]) {
-        self.sizes = Dictionary(regions.map { ($0, 1) }, uniquingKeysWith: +)
+        self.nodeCounts = Dictionary(regions.map { ($0, 1) }, uniquingKeysWith: +)
     }
 
     /// Updates the regions' node counts after a membership change.
-    public mutating func updateNodes(regions: [String]) { self.sizes = ClockSkewLog(regions: regions).sizes }
+    public mutating func updateNodes(regions: [String]) { self.nodeCounts = ClockSkewLog(regions: regions).nodeCounts }
 
     // MARK: Recording
 
     /// Starts an interval for a clock that is about to get these settings.
-    public mutating func willSetClock(
-        _ node: String,
-        of region: String,
-        _ effect: ClockSettings,
+    public mutating func beginSkewInterval(
+        node: String,
+        region: String,
+        settings effect: ClockSettings,
         at time: UInt64
     ) {
         let isKnown = self.spans.contains {
             $0.node == node && $0.effect == effect && $0.until == nil
         }
         guard effect != ClockSettings.exact, !isKnown else { return }
-        self.spans.append(Span(node: node, region: region, effect: effect, from: time))
+        self.spans.append(SkewInterval(node: node, region: region, effect: effect, from: time))
         if self.spans.count > Self.spansMax { self.spans.removeFirst() }
     }
 
     /// Ends a clock's earlier intervals, now that these settings are confirmed.
-    public mutating func didSetClock(_ node: String, _ effect: ClockSettings, at time: UInt64) {
+    public mutating func endEarlierIntervals(node: String, settings effect: ClockSettings, at time: UInt64) {
         for index in self.spans.indices
         where self.spans[index].node == node && self.spans[index].until == nil
             && self.spans[index].effect != effect
@@ -94,27 +94,27 @@ public struct ClockSkewLog: Equatable, Sendable {
     /// For a future timestamp, this is the region's own clock if it was skewed then, or else one
     /// that had already shown such a time. Returns nil if no known clock, or clocks of several
     /// regions, qualify.
-    func skewSource(timestamp: UInt64, of region: String, lead: Int) -> SkewSource? {
+    func findSkewedClock(timestamp: UInt64, of region: String, lead: Int) -> SkewSource? {
         let issued = UInt64(clamping: Int(clamping: timestamp) - lead)
-        guard lead > 0 else { return self.slowClockSource(timestamp, of: region, committedAt: issued) }
-        let suspects = self.spans.compactMap { span -> (span: Span, error: Int)? in
-            guard let last = span.lastError(by: issued), last.error > 0,
+        guard lead > 0 else { return self.findSlowClock(timestamp, of: region, committedAt: issued) }
+        let suspects = self.spans.compactMap { span -> (span: SkewInterval, error: Int)? in
+            guard let last = span.lastClockOffset(by: issued), last.error > 0,
                 Int(clamping: last.at) + last.error >= Int(clamping: timestamp) - Self.tolerance
             else { return nil }
             return (span, last.error)
         }
         let own = suspects.filter { $0.span.region == region && $0.span.covers(issued) }
-        return self.skewSource(own.isEmpty ? suspects : own)
+        return self.chooseSkewedClock(among: own.isEmpty ? suspects : own)
     }
 
     /// Finds the slow clock behind a past timestamp, which can only be the region's own.
     ///
     /// The timestamp was issued before the commit, and no later than the clock showed that time. A
     /// hybrid clock that an earlier timestamp has pushed ahead issues it sooner.
-    private func slowClockSource(_ timestamp: UInt64, of region: String, committedAt: UInt64) -> SkewSource? {
-        self.skewSource(
-            self.spans.compactMap { span in
-                let error = span.error(at: committedAt)
+    private func findSlowClock(_ timestamp: UInt64, of region: String, committedAt: UInt64) -> SkewSource? {
+        self.chooseSkewedClock(
+            among: self.spans.compactMap { span in
+                let error = span.clockOffset(at: committedAt)
                 let shownAt = UInt64(clamping: Int(clamping: timestamp) - error)
                 guard span.region == region, error < 0, span.covers(min(shownAt, committedAt))
                 else { return nil }
@@ -123,12 +123,12 @@ public struct ClockSkewLog: Equatable, Sendable {
         )
     }
 
-    private func skewSource(_ suspects: [(span: Span, error: Int)]) -> SkewSource? {
+    private func chooseSkewedClock(among suspects: [(span: SkewInterval, error: Int)]) -> SkewSource? {
         guard let latest = suspects.max(by: { $0.span.from < $1.span.from }),
             suspects.allSatisfy({ $0.span.region == latest.span.region })
         else { return nil }
         let nodes = Set(suspects.map(\.span.node))
-        let isAll = nodes.count == self.sizes[latest.span.region]
+        let isAll = nodes.count == self.nodeCounts[latest.span.region]
         return SkewSource(
             region: latest.span.region,
             nodes: isAll ? [] : nodes.sorted(),
@@ -147,13 +147,13 @@ public struct ClockSkewLog: Equatable, Sendable {
     }
 
     /// Adds the intervals in an earlier run's ``text``, and ends any open ones at `time`.
-    public mutating func load(_ text: String, endedBy time: UInt64) {
-        let former = text.split(separator: "\n").compactMap { line -> Span? in
+    public mutating func loadIntervals(_ text: String, endedBy time: UInt64) {
+        let former = text.split(separator: "\n").compactMap { line -> SkewInterval? in
             let fields = line.split(separator: " ")
             guard fields.count == 6, let offset = Int64(fields[2]), let drift = Int32(fields[3]),
                 let from = UInt64(fields[4])
             else { return nil }
-            return Span(
+            return SkewInterval(
                 node: String(fields[0]),
                 region: String(fields[1]),
                 effect: ClockSettings(offsetNanoseconds: offset, driftPPM: drift),

@@ -16,7 +16,7 @@ public import Topology
     /// Loads the log that an earlier supervisor of this cluster saved.
     public func load() {
         let text = String(decoding: (try? Files.read(self.path)) ?? [], as: UTF8.self)
-        self.log.load(text, endedBy: TimeText.now)
+        self.log.loadIntervals(text, endedBy: LocalTimeFormat.now)
     }
 
     /// Updates the node list, given the region of each current node.
@@ -26,7 +26,7 @@ public import Topology
     public func willSetClocks(_ clocks: [(node: NodeProcess, effect: ClockSettings)]) {
         self.updateAndSave { log in
             for (node, effect) in clocks {
-                log.willSetClock(node.name, of: node.region, effect, at: TimeText.now)
+                log.beginSkewInterval(node: node.name, region: node.region, settings: effect, at: LocalTimeFormat.now)
             }
         }
     }
@@ -34,7 +34,7 @@ public import Topology
     /// Records that the settings are confirmed, which ends the previous skews.
     public func didSetClocks(_ clocks: [(node: NodeProcess, effect: ClockSettings)]) {
         self.updateAndSave { log in
-            for (node, effect) in clocks { log.didSetClock(node.name, effect, at: TimeText.now) }
+            for (node, effect) in clocks { log.endEarlierIntervals(node: node.name, settings: effect, at: LocalTimeFormat.now) }
         }
     }
 

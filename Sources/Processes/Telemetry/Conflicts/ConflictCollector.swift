@@ -23,14 +23,14 @@ public import JSON
     }
 
     /// Returns the latest conflicts of all tables, one table or one item in reachable regions.
-    public func latest(max limit: Int, table: String? = nil, key: JSONValue? = nil) async
+    public func latestConflicts(max limit: Int, table: String? = nil, key: JSONValue? = nil) async
         -> SupervisorAPI.Conflicts
     {
-        var reading = await self.refresh()
-        let (entries, total) = reading.index.latest(max: limit, key: key) {
+        var reading = await self.refreshIndex()
+        let (entries, total) = reading.index.latestConflicts(max: limit, key: key) {
             reading.ledgers[$0] != nil && (table == nil || reading.index.tables[$0] == table)
         }
-        let reports = await self.fetchReports(of: entries, &reading)
+        let reports = await self.fetchReports(of: entries, snapshot: &reading)
         return SupervisorAPI.Conflicts {
             ($0.conflicts, $0.total) = (reports, total)
             ($0.forgotten, $0.silent) = (reading.hasForgotten, reading.silent.sorted())
@@ -40,12 +40,12 @@ public import JSON
     /// Returns the conflict with an ID such as `c12`.
     public func conflict(withID id: String) async throws(APIError) -> SupervisorAPI.Conflict {
         let number = id.hasPrefix("c") ? Int(id.dropFirst()) : nil
-        var reading = await self.refresh()
-        let entry = reading.index.entry(number ?? 0) { reading.ledgers[$0] != nil }
+        var reading = await self.refreshIndex()
+        let entry = reading.index.entry(numbered: number ?? 0) { reading.ledgers[$0] != nil }
         guard let entry else {
             throw APIError(404, "no conflict \(id) is known", hint: "atoll conflicts lists them.")
         }
-        if let report = await self.fetchReports(of: [entry], &reading).first { return report }
+        if let report = await self.fetchReports(of: [entry], snapshot: &reading).first { return report }
         throw APIError(
             409,
             "\(id) is recorded only in \(entry.regions.joined(separator: ", ")), where its "
@@ -59,12 +59,12 @@ public import JSON
     /// The index after a refresh, and the leaders that can supply details.
     private struct Snapshot {
         var index: ConflictIndex
-        var ledgers: [ConflictIndex.Ledger: NodeReplicationReport.Leader] = [:]
+        var ledgers: [ConflictIndex.ConflictLogID: NodeReplicationReport.Leader] = [:]
         /// The regions with a ledger that could not be read to its end.
         var silent: Set<String> = []
         var hasForgotten = false
 
-        mutating func markUnreadable(_ ledger: ConflictIndex.Ledger) {
+        mutating func markUnreadable(_ ledger: ConflictIndex.ConflictLogID) {
             self.ledgers[ledger] = nil
             self.silent.insert(ledger.region)
         }
@@ -73,21 +73,21 @@ public import JSON
     /// The most attempts to read the ledgers, because leaders may change during a read.
     private static let attemptsMax = 3
 
-    private func refresh() async -> Snapshot {
+    private func refreshIndex() async -> Snapshot {
         await self.refreshLock.lock()
         defer { self.refreshLock.unlock() }
         // Move the index out, or every refresh would copy it.
         var index = self.index.take() ?? ConflictIndex(text: self.saved)
-        var unread: Set<ConflictIndex.Ledger> = []
+        var unread: Set<ConflictIndex.ConflictLogID> = []
         var summary = await self.nodes.poll()
         for attempt in 1...Self.attemptsMax {
-            unread = await self.read(summary.ledgers, into: &index)
+            unread = await self.readLedgers(summary.ledgers, into: &index)
             if unread.isEmpty || attempt == Self.attemptsMax { break }
             summary = await self.nodes.poll()
         }
-        var isNew = index.assignNumbers(keeping: summary.isKept)
+        var isNew = index.assignConflictIDs(keeping: summary.isKept)
         let silent = Set(summary.regionsWithUnreadableLedgers + unread.map(\.region))
-        if silent.isEmpty { isNew = index.pruneSavedNumbers() || isNew }
+        if silent.isEmpty { isNew = index.pruneSavedIDs() || isNew }
         if isNew { try? Files.write(Array(index.text.utf8), to: self.path) }
         self.index = index
         self.bytes = index.bytes
@@ -101,15 +101,15 @@ public import JSON
     }
 
     /// Reads every ledger to its end, and returns those for which that failed.
-    private func read(
-        _ ledgers: [ConflictIndex.Ledger: NodeReplicationReport.Leader],
+    private func readLedgers(
+        _ ledgers: [ConflictIndex.ConflictLogID: NodeReplicationReport.Leader],
         into index: inout ConflictIndex
-    ) async -> Set<ConflictIndex.Ledger> {
-        var unread: Set<ConflictIndex.Ledger> = []
+    ) async -> Set<ConflictIndex.ConflictLogID> {
+        var unread: Set<ConflictIndex.ConflictLogID> = []
         for (ledger, lead) in ledgers {
             var after = max(index.readPosition(of: ledger), lead.conflictsDiscarded)
             while after < lead.conflicts {
-                guard let page = await self.nodes.page(lead.node, ledger.partition, after) else {
+                guard let page = await self.nodes.fetchPage(lead.node, ledger.partition, after) else {
                     unread.insert(ledger)
                     break
                 }
@@ -130,12 +130,12 @@ public import JSON
     /// them.
     private func fetchReports(
         of entries: [ConflictIndex.Entry],
-        _ reading: inout Snapshot
+        snapshot reading: inout Snapshot
     ) async -> [SupervisorAPI.Conflict] {
         var reports: [Int: SupervisorAPI.Conflict] = [:]
         var fetched: Set<Int> = []
         while true {
-            var wanted: [ConflictIndex.Ledger: [UInt64: ConflictIndex.Entry]] = [:]
+            var wanted: [ConflictIndex.ConflictLogID: [UInt64: ConflictIndex.Entry]] = [:]
             for entry in entries where !fetched.contains(entry.number) {
                 let position = entry.positions.first { reading.ledgers[$0.key] != nil }
                 if let position { wanted[position.key, default: [:]][position.value] = entry }
@@ -143,7 +143,7 @@ public import JSON
             guard !wanted.isEmpty else { return entries.compactMap { reports[$0.number] } }
             for (ledger, entries) in wanted {
                 guard let lead = reading.ledgers[ledger] else { continue }
-                let (found, isWhole) = await self.fetchReports(of: entries, in: ledger, lead)
+                let (found, isWhole) = await self.fetchReports(of: entries, in: ledger, leader: lead)
                 reports.merge(found) { $1 }
                 fetched.formUnion(isWhole ? entries.values.map(\.number) : Array(found.keys))
                 if !isWhole { reading.markUnreadable(ledger) }
@@ -155,18 +155,18 @@ public import JSON
     /// completed.
     private func fetchReports(
         of entries: [UInt64: ConflictIndex.Entry],
-        in ledger: ConflictIndex.Ledger,
-        _ lead: NodeReplicationReport.Leader
+        in ledger: ConflictIndex.ConflictLogID,
+        leader lead: NodeReplicationReport.Leader
     ) async -> ([Int: SupervisorAPI.Conflict], isWhole: Bool) {
         var reports: [Int: SupervisorAPI.Conflict] = [:]
         var numbers = Set(entries.keys)
         while let first = numbers.min() {
-            guard let page = await self.nodes.page(lead.node, ledger.partition, first - 1) else {
+            guard let page = await self.nodes.fetchPage(lead.node, ledger.partition, first - 1) else {
                 return (reports, isWhole: false)
             }
             for record in page {
                 guard let entry = entries[record.number] else { continue }
-                reports[entry.number] = ConflictReportBuilder.report(entry, record, self.clocks.log)
+                reports[entry.number] = ConflictReportBuilder.makeReport(for: entry, record: record, clocks: self.clocks.log)
             }
             let last = max(first, page.last?.number ?? first)
             numbers = numbers.filter { $0 > last }
@@ -177,12 +177,12 @@ public import JSON
 
 extension ClusterReplicationSummary {
     /// The ledgers that can be read now, with their partitions' leaders.
-    var ledgers: [ConflictIndex.Ledger: NodeReplicationReport.Leader] {
-        var ledgers: [ConflictIndex.Ledger: NodeReplicationReport.Leader] = [:]
-        for account in self.regionStates {
-            for (id, partition) in account.partitions {
-                guard let lead = partition.lead, lead.conflicts > 0 else { continue }
-                ledgers[ConflictIndex.Ledger(region: account.name, partition: id)] = lead
+    var ledgers: [ConflictIndex.ConflictLogID: NodeReplicationReport.Leader] {
+        var ledgers: [ConflictIndex.ConflictLogID: NodeReplicationReport.Leader] = [:]
+        for region in self.regionStates {
+            for (id, partition) in region.partitions {
+                guard let lead = partition.leader, lead.conflicts > 0 else { continue }
+                ledgers[ConflictIndex.ConflictLogID(region: region.name, partition: id)] = lead
             }
         }
         return ledgers
@@ -194,15 +194,15 @@ extension ClusterReplicationSummary {
     /// The regions with a ledger that cannot be read, because no node responds or a partition has
     /// no leader.
     public var regionsWithUnreadableLedgers: [String] {
-        self.regionStates.filter { account in
-            !account.isPresent
-                || account.tables.values.contains { table in
+        self.regionStates.filter { region in
+            !region.isResponding
+                || region.tables.values.contains { table in
                     (table.serving + table.retired).map(\.id).contains { id in
                         // Nodes report no partitions for MRSC or single-region tables.
-                        guard let known = account.partitions[id] else {
+                        guard let known = region.partitions[id] else {
                             return table.regions.count > 1 && table.voters.isEmpty
                         }
-                        return known.lead == nil
+                        return known.leader == nil
                     }
                 }
         }.map(\.name)
@@ -214,11 +214,11 @@ extension ClusterReplicationSummary {
     }
 
     /// A predicate for whether a ledger still has an entry; it returns true if that is unknown.
-    var isKept: (ConflictIndex.Ledger, UInt64) -> Bool {
+    var isKept: (ConflictIndex.ConflictLogID, UInt64) -> Bool {
         let leads = self.ledgers
         var existing: [String: Set<UInt64>] = [:]
-        for account in self.regionStates where account.isPresent {
-            existing[account.name] = Set(account.tables.keys.flatMap(account.sourcePartitions).map(\.id))
+        for region in self.regionStates where region.isResponding {
+            existing[region.name] = Set(region.tables.keys.flatMap(region.sourcePartitions).map(\.id))
         }
         return { ledger, number in
             guard existing[ledger.region]?.contains(ledger.partition) ?? true else { return false }

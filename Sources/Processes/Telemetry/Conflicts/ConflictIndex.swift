@@ -9,7 +9,7 @@ import Primitives
 /// demand.
 public struct ConflictIndex: Sendable {
     /// The ledger of one partition in one region.
-    public struct Ledger: Hashable, Sendable {
+    public struct ConflictLogID: Hashable, Sendable {
         public var region: String
         public var partition: UInt64
 
@@ -24,7 +24,7 @@ public struct ConflictIndex: Sendable {
         /// The earliest decision for this winner, nanoseconds since 1970.
         public fileprivate(set) var decidedAt: UInt64
         /// The decision's position in each ledger.
-        public fileprivate(set) var positions: [Ledger: UInt64]
+        public fileprivate(set) var positions: [ConflictLogID: UInt64]
         /// The regions in which the write lost, to any winner.
         public fileprivate(set) var regions: [String] = []
         /// How far the winner's timestamp was ahead of real time, if a region knows.
@@ -52,7 +52,7 @@ public struct ConflictIndex: Sendable {
     ///
     /// There is one for every entry of every ledger, so it owns no collection. An ``Entry`` is
     /// built on demand.
-    private struct Decision {
+    private struct Resolution {
         /// The hash that identifies the losing write.
         var loser: UInt64
         /// The hash of the item's key.
@@ -81,21 +81,21 @@ public struct ConflictIndex: Sendable {
         }
     }
 
-    private var decisions: [Ledger: [Decision]] = [:]
+    private var decisions: [ConflictLogID: [Resolution]] = [:]
     /// The table of each ledger that has entries.
-    private(set) var tables: [Ledger: String] = [:]
+    private(set) var tables: [ConflictLogID: String] = [:]
     /// The conflict number of each losing write.
     private var numbers: [UInt64: Int] = [:]
-    private var read: [Ledger: UInt64] = [:]
+    private var readPositions: [ConflictLogID: UInt64] = [:]
     /// The numbers that an earlier run assigned to conflicts that have not been read again yet.
-    private var former: [UInt64: Int] = [:]
-    private var next = 1
+    private var savedNumbers: [UInt64: Int] = [:]
+    private var nextNumber = 1
 
     public init() {}
 
     /// The index's memory use, which the ledgers' size limits bound.
     public var bytes: Int {
-        self.decisions.values.reduce(0) { $0 + $1.count } * MemoryLayout<Decision>.stride
+        self.decisions.values.reduce(0) { $0 + $1.count } * MemoryLayout<Resolution>.stride
             + self.numbers.capacity * MemoryLayout<(UInt64, Int)>.stride
     }
 
@@ -103,38 +103,38 @@ public struct ConflictIndex: Sendable {
     public var highestNumber: Int { self.numbers.values.max() ?? 0 }
 
     /// How far a ledger has been read.
-    public func readPosition(of ledger: Ledger) -> UInt64 { self.read[ledger] ?? 0 }
+    public func readPosition(of ledger: ConflictLogID) -> UInt64 { self.readPositions[ledger] ?? 0 }
 
-    /// Adds a ledger's next entries, which ``assignNumbers(keeping:)`` then numbers.
-    public mutating func append(_ conflicts: [NodeAPI.Conflict], of ledger: Ledger) {
+    /// Adds a ledger's next entries, which ``assignConflictIDs(keeping:)`` then numbers.
+    public mutating func append(_ conflicts: [NodeAPI.Conflict], of ledger: ConflictLogID) {
         for conflict in conflicts where conflict.number > self.readPosition(of: ledger) {
-            (self.read[ledger], self.tables[ledger]) = (conflict.number, conflict.table)
-            self.decisions[ledger, default: []].append(Decision(conflict))
+            (self.readPositions[ledger], self.tables[ledger]) = (conflict.number, conflict.table)
+            self.decisions[ledger, default: []].append(Resolution(conflict))
         }
     }
 
     /// Numbers new conflicts in decision order, and drops those that no ledger keeps.
     ///
     /// Returns whether any conflict was numbered.
-    public mutating func assignNumbers(keeping isKept: (Ledger, UInt64) -> Bool) -> Bool {
+    public mutating func assignConflictIDs(keeping isKept: (ConflictLogID, UInt64) -> Bool) -> Bool {
         self.prune(keeping: isKept)
         var new: [UInt64: UInt64] = [:]
         for decision in self.decisions.values.joined() where self.numbers[decision.loser] == nil {
             new[decision.loser] = min(new[decision.loser] ?? .max, decision.at)
         }
         for (loser, _) in new.sorted(by: { ($0.value, $0.key) < ($1.value, $1.key) }) {
-            if let number = self.former.removeValue(forKey: loser) {
+            if let number = self.savedNumbers.removeValue(forKey: loser) {
                 self.numbers[loser] = number
             } else {
-                self.numbers[loser] = self.next
-                self.next += 1
+                self.numbers[loser] = self.nextNumber
+                self.nextNumber += 1
             }
         }
         return !new.isEmpty
     }
 
     /// Drops the entries that ledgers have discarded, which are always their oldest or all of them.
-    private mutating func prune(keeping isKept: (Ledger, UInt64) -> Bool) {
+    private mutating func prune(keeping isKept: (ConflictLogID, UInt64) -> Bool) {
         var hasForgotten = false
         for ledger in Array(self.decisions.keys) {
             let gone = self.decisions[ledger]?.prefix { !isKept(ledger, $0.position) }.count ?? 0
@@ -155,29 +155,29 @@ public struct ConflictIndex: Sendable {
     /// Returns the latest conflicts in the readable ledgers, newest first, and their total number.
     ///
     /// `key` selects one item, and must be in the canonical form that nodes report.
-    public func latest(
+    public func latestConflicts(
         max limit: Int = .max,
         key: JSONValue? = nil,
-        in isReadable: (Ledger) -> Bool = { _ in true }
+        in isReadable: (ConflictLogID) -> Bool = { _ in true }
     ) -> (entries: [Entry], total: Int) {
-        let winners = self.winners(key: key.map { XXHash64.hash($0.serialized()) }, in: isReadable)
+        let winners = self.findWinningWrites(key: key.map { XXHash64.hash($0.serialized()) }, in: isReadable)
         let latest = winners.map { (at: $1.at, number: self.numbers[$0] ?? 0, loser: $0) }
             .sorted { $0 > $1 }.prefix(limit).map(\.loser)
-        return (self.entries(of: latest, winners), winners.count)
+        return (self.makeEntries(for: latest, winners: winners), winners.count)
     }
 
     /// Returns one conflict, using unreadable ledgers only if no readable one has it.
-    public func entry(_ number: Int, in isReadable: (Ledger) -> Bool = { _ in true }) -> Entry? {
+    public func entry(numbered number: Int, in isReadable: (ConflictLogID) -> Bool = { _ in true }) -> Entry? {
         guard let loser = self.numbers.first(where: { $0.value == number })?.key else { return nil }
-        return self.entries(of: [loser], self.winners(in: isReadable)).first
-            ?? self.entries(of: [loser], self.winners { _ in true }).first
+        return self.makeEntries(for: [loser], winners: self.findWinningWrites(in: isReadable)).first
+            ?? self.makeEntries(for: [loser], winners: self.findWinningWrites { _ in true }).first
     }
 
     /// For each losing write, its newest winner and the time of the first decision for that winner.
-    private typealias Winners = [UInt64: (timestamp: WriteTimestamp, at: UInt64)]
+    private typealias WinnersByLoser = [UInt64: (timestamp: WriteTimestamp, at: UInt64)]
 
-    private func winners(key: UInt64? = nil, in isReadable: (Ledger) -> Bool) -> Winners {
-        var winners = Winners(minimumCapacity: self.numbers.count)
+    private func findWinningWrites(key: UInt64? = nil, in isReadable: (ConflictLogID) -> Bool) -> WinnersByLoser {
+        var winners = WinnersByLoser(minimumCapacity: self.numbers.count)
         for (ledger, decisions) in self.decisions where isReadable(ledger) {
             for decision in decisions
             where (key ?? decision.key) == decision.key
@@ -195,7 +195,7 @@ public struct ConflictIndex: Sendable {
         return winners
     }
 
-    private func entries(of losers: [UInt64], _ winners: Winners) -> [Entry] {
+    private func makeEntries(for losers: [UInt64], winners: WinnersByLoser) -> [Entry] {
         var entries: [UInt64: Entry] = [:]
         for loser in losers {
             guard let number = self.numbers[loser], let at = winners[loser]?.at else { continue }
@@ -228,9 +228,9 @@ public struct ConflictIndex: Sendable {
     /// Drops the saved numbers of conflicts that no ledger has, and returns whether there were any.
     ///
     /// Call it only after all ledgers have been read.
-    public mutating func pruneSavedNumbers() -> Bool {
-        let hadAny = !self.former.isEmpty
-        self.former = [:]
+    public mutating func pruneSavedIDs() -> Bool {
+        let hadAny = !self.savedNumbers.isEmpty
+        self.savedNumbers = [:]
         return hadAny
     }
 
@@ -238,8 +238,8 @@ public struct ConflictIndex: Sendable {
 
     /// The file's contents: the next number, then one line per conflict.
     public var text: String {
-        var text = "\(self.next)\n"
-        for (loser, number) in [self.former, self.numbers].joined() {
+        var text = "\(self.nextNumber)\n"
+        for (loser, number) in [self.savedNumbers, self.numbers].joined() {
             text += "\(number) \(loser)\n"
         }
         return text
@@ -252,9 +252,9 @@ public struct ConflictIndex: Sendable {
             let fields = line.split(separator: " ")
             guard fields.count == 2, let number = Int(fields[0]), let identity = UInt64(fields[1])
             else { continue }
-            self.former[identity] = number
+            self.savedNumbers[identity] = number
         }
-        let greatest = self.former.values.max() ?? 0
-        self.next = max(lines.first.flatMap { Int($0) } ?? 1, greatest + 1)
+        let greatest = self.savedNumbers.values.max() ?? 0
+        self.nextNumber = max(lines.first.flatMap { Int($0) } ?? 1, greatest + 1)
     }
 }

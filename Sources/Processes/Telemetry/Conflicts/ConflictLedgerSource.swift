@@ -8,15 +8,15 @@ public struct ConflictLedgerSource {
     /// Polls the nodes for the current partition leaders.
     public var poll: @MainLoop () async -> ClusterReplicationSummary
     /// Fetches a partition's ledger entries after a number, or nil if the node returns none.
-    public var page:
+    public var fetchPage:
         @MainLoop (_ node: Int, _ partition: UInt64, _ after: UInt64) async -> [NodeAPI.Conflict]?
 
     public init(
         poll: @escaping @MainLoop () async -> ClusterReplicationSummary,
-        page: @escaping @MainLoop (Int, UInt64, UInt64) async -> [NodeAPI.Conflict]?
+        fetchPage: @escaping @MainLoop (Int, UInt64, UInt64) async -> [NodeAPI.Conflict]?
     ) {
         self.poll = poll
-        self.page = page
+        self.fetchPage = fetchPage
     }
 }
 
@@ -27,7 +27,7 @@ extension ConflictLedgerSource {
             await changes.poll()
             return changes.summary
         }
-        self.page = { node, partition, after in
+        self.fetchPage = { node, partition, after in
             let request = NodeAPI.ConflictsRequest { ($0.partition, $0.after) = (partition, after) }
             let page = await http.call(NodeAPI.conflicts, request, port: changes.nodes[node].port)
             return page.flatMap { $0.conflicts.isEmpty ? nil : $0.conflicts }

@@ -6,10 +6,10 @@ public enum ConflictReportBuilder {
     public typealias Conflict = SupervisorAPI.Conflict
 
     /// Returns the report; `clocks` has the known periods of clock skew.
-    public static func report(
-        _ entry: ConflictIndex.Entry,
-        _ record: NodeAPI.Conflict,
-        _ clocks: ClockSkewLog
+    public static func makeReport(
+        for entry: ConflictIndex.Entry,
+        record: NodeAPI.Conflict,
+        clocks: ClockSkewLog
     ) -> Conflict {
         var (winner, loser) = (record.winner, record.loser)
         winner.leadNs = entry.winnerLead.map { Int64($0) }
@@ -21,11 +21,11 @@ public enum ConflictReportBuilder {
             ($0.relation, $0.winner, $0.loser) = (record.relation, winner, loser)
             ($0.decidedAtNs, $0.decidedIn) = (entry.decidedAt, entry.regions)
             $0.marginNs = times[0] - min(times[0], times[1])
-            $0.differences = Self.differences(winner.item, loser.item)
+            $0.differences = Self.attributeDifferences(winner: winner.item, loser: loser.item)
             ($0.loserKind, $0.loserItem) = (loser.kind, loser.item)
-            $0.wrongClock = Self.skewedClock(
-                winner: Side(region: winner.region, time: times[0], lead: entry.winnerLead),
-                loser: Side(region: loser.region, time: times[1], lead: entry.loserLead),
+            $0.wrongClock = Self.findSkewedClock(
+                winner: WriteInConflict(region: winner.region, time: times[0], lead: entry.winnerLead),
+                loser: WriteInConflict(region: loser.region, time: times[1], lead: entry.loserLead),
                 isInversion: record.relation == "skew-inversion",
                 log: clocks
             )
@@ -33,7 +33,7 @@ public enum ConflictReportBuilder {
     }
 
     /// Returns the attributes that differ between the two items, in the loser's order.
-    private static func differences(_ won: JSONValue?, _ lost: JSONValue?) -> [Conflict.Difference]
+    private static func attributeDifferences(winner won: JSONValue?, loser lost: JSONValue?) -> [Conflict.Difference]
     {
         let names = (lost?.members ?? []).map(\.name)
         let more = (won?.members ?? []).map(\.name).filter { !names.contains($0) }
@@ -50,7 +50,7 @@ public enum ConflictReportBuilder {
     private static let noiseNanoseconds = 10_000_000
 
     /// One of the two writes, with how far its timestamp was ahead of real time, if known.
-    private struct Side {
+    private struct WriteInConflict {
         var region: String
         var time: UInt64
         var lead: Int?
@@ -61,9 +61,9 @@ public enum ConflictReportBuilder {
     /// Correct hybrid clocks propagate future timestamps, so a timestamp alone never blames a
     /// region. A future timestamp proves that some clock was skewed. A past one proves nothing,
     /// because its commit may have been slow.
-    private static func skewedClock(
-        winner: Side,
-        loser: Side,
+    private static func findSkewedClock(
+        winner: WriteInConflict,
+        loser: WriteInConflict,
         isInversion: Bool,
         log clocks: ClockSkewLog
     ) -> Conflict.WrongClock? {
@@ -77,33 +77,33 @@ public enum ConflictReportBuilder {
         let worst = [winner, loser].sorted { ($0.lead ?? 0).magnitude > ($1.lead ?? 0).magnitude }
         for side in worst {
             guard let lead = side.lead, lead.magnitude >= self.noiseNanoseconds else { continue }
-            let culprit = clocks.skewSource(timestamp: side.time, of: side.region, lead: lead)
-            if let culprit { return self.clock(of: culprit) }
+            let culprit = clocks.findSkewedClock(timestamp: side.time, of: side.region, lead: lead)
+            if let culprit { return self.makeSkewReport(of: culprit) }
             if lead > 0, !isShared { return Conflict.WrongClock { $0.leadNs = lead } }
         }
-        return isInversion ? self.fastWinnerClock(winner: winner, loser: loser, log: clocks) : nil
+        return isInversion ? self.inferWinnerClockSkew(winner: winner, loser: loser, log: clocks) : nil
     }
 
     /// Blames the winner's clock if the loser had seen the winner and had a correct clock.
     ///
     /// The clock was ahead by at least the margin. Only plain wall-clock timestamps allow this.
-    private static func fastWinnerClock(
-        winner: Side,
-        loser: Side,
+    private static func inferWinnerClockSkew(
+        winner: WriteInConflict,
+        loser: WriteInConflict,
         log clocks: ClockSkewLog
     ) -> Conflict.WrongClock? {
         guard winner.lead == nil, let lost = loser.lead, lost.magnitude < self.noiseNanoseconds
         else { return nil }
         let lead = Int(winner.time - min(winner.time, loser.time)) + lost
         guard lead >= self.noiseNanoseconds else { return nil }
-        let culprit = clocks.skewSource(timestamp: winner.time, of: winner.region, lead: lead)
-        if let culprit, culprit.region == winner.region { return self.clock(of: culprit) }
+        let culprit = clocks.findSkewedClock(timestamp: winner.time, of: winner.region, lead: lead)
+        if let culprit, culprit.region == winner.region { return self.makeSkewReport(of: culprit) }
         return Conflict.WrongClock {
             ($0.region, $0.leadNs, $0.isLeast) = (winner.region, lead, true)
         }
     }
 
-    private static func clock(of culprit: ClockSkewLog.SkewSource) -> Conflict.WrongClock {
+    private static func makeSkewReport(of culprit: ClockSkewLog.SkewSource) -> Conflict.WrongClock {
         .init { ($0.region, $0.nodes, $0.leadNs) = (culprit.region, culprit.nodes, culprit.error) }
     }
 }

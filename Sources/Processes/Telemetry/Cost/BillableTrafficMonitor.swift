@@ -41,41 +41,41 @@ import Primitives
         self.startedAt = loop.now
     }
 
-    func start() { self.usage.observe { [weak self] in self?.record($0) } }
+    func start() { self.usage.addObserver { [weak self] in self?.recordUsage($0) } }
 
     private var now: Double { Double(self.loop.now - self.startedAt) / 1e9 }
 
-    private func record(_ round: UsageRound) {
+    private func recordUsage(_ round: UsagePollResult) {
         let (from, to) = (self.roundAt, self.now)
         self.roundAt = to
         if self.scale.value != self.currentScale() { self.scale = (self.currentScale(), to) }
-        let (savings, ended) = self.caches.takeSavings()
-        for node in round.lost + ended { self.losses[node] = to }
+        let (savings, ended) = self.caches.takeSavedCapacity()
+        for node in round.nodesWithLostCounts + ended { self.losses[node] = to }
         var traffics = round.counts.mapValues { counts in
             let used = counts.consumption
-            return Traffic(
+            return BillableTraffic(
                 Throughput(reads: Double(used.reads), writes: Double(used.writes)) * 0.5,
                 streamReads: Double(counts.getRecordsCalls)
             )
         }
         for saving in savings {
-            let subject = UsageSubject(region: saving.region, table: saving.table)
-            traffics[subject, default: Traffic.none].cachedReads = Double(saving.halfUnits) * 0.5
+            let subject = TableOrIndexID(region: saving.region, table: saving.table)
+            traffics[subject, default: BillableTraffic.none].cachedReads = Double(saving.halfUnits) * 0.5
         }
         for (subject, traffic) in traffics {
             let name = BilledResource.Name(subject)
             guard self.log.add(traffic, of: name, from: from, to: to) else { continue }
-            if let resource = self.usage.resource(subject) { self.known[name] = BilledResource(resource) }
+            if let resource = self.usage.capacitySettings(of: subject) { self.known[name] = BilledResource(resource) }
             let beginning = self.lifetimes[name]?.from ?? self.listed[name.region]?[name] ?? from
             self.lifetimes[name] = (beginning, to)
         }
-        for region in round.changed { self.updateListing(of: region, from: from, to: to) }
+        for region in round.changedRegions { self.updateTableList(of: region, from: from, to: to) }
     }
 
-    private func updateListing(of region: String, from: Double, to: Double) {
+    private func updateTableList(of region: String, from: Double, to: Double) {
         var gone = self.listed[region] ?? [:]
         var present: [BilledResource.Name: Double] = [:]
-        for resource in self.usage.resources(in: region) ?? [] {
+        for resource in self.usage.tablesAndIndexes(in: region) ?? [] {
             let name = BilledResource.Name(resource.subject)
             present[name] = gone.removeValue(forKey: name) ?? from
         }
@@ -86,7 +86,7 @@ import Primitives
     /// Returns the traffic of the requested period, as the JSON of an `Observation`.
     ///
     /// `partitions` returns the tables as `GET /v1/partitions` lists them.
-    func observation(
+    func reportTraffic(
         _ request: SupervisorAPI.TrafficRequest,
         regions: [String],
         partitions: () async -> [SupervisorAPI.Partitions.Table]
@@ -98,14 +98,14 @@ import Primitives
         let since = max(wanted, self.scale.since)
         // Less than a second of idle time is too short to extrapolate to a month.
         let countsIdle = request.idle != nil && self.roundAt - since >= 1
-        let busy = self.log.busyTime(since: since) ?? since..<since
+        let busy = self.log.activeInterval(since: since) ?? since..<since
         let time = countsIdle ? since..<self.roundAt : busy
-        let sizes = Self.sizes(await partitions())
-        let resources = self.resources(in: regions, within: time, sizes: sizes)
-        var observation = self.log.observation(of: resources, within: time)
+        let sizes = Self.storageSizes(of: await partitions())
+        let resources = self.billedResources(in: regions, within: time, sizes: sizes)
+        var observation = self.log.summarizeUsage(of: resources, within: time)
         observation.uses.removeAll { $0.resource.isDeleted && $0.traffic == .none }
         observation.scaleFactor = 2 * self.scale.value.unitsPerHalfUnit
-        observation.gaps = self.gaps(since: time.lowerBound, regions)
+        observation.gaps = self.describeDataGaps(since: time.lowerBound, in: regions)
         observation.caches = caches.map { .init(region: $0.region, nodes: $0.nodes.count) }
         observation.gaps += caches.flatMap(\.nodes).filter { $0.pid != nil && $0.status == nil }
             .map { "\($0.name) did not report its latest cache hits" }
@@ -113,7 +113,7 @@ import Primitives
         return observation.json
     }
 
-    private func resources(
+    private func billedResources(
         in regions: [String],
         within time: Range<Double>,
         sizes: [BilledResource.Name: BilledResource.Size]
@@ -124,12 +124,12 @@ import Primitives
             resource.isDeleted = true
             if let lifetime = self.lifetimes[name], !time.isEmpty {
                 let overlap = min(lifetime.to, time.upperBound) - max(lifetime.from, time.lowerBound)
-                resource.presence = max(0, overlap) / (time.upperBound - time.lowerBound)
+                resource.billedFraction = max(0, overlap) / (time.upperBound - time.lowerBound)
             }
             resource.size = BilledResource.Size(bytes: 0, items: 0)
             found[name] = resource
         }
-        for present in regions.flatMap({ self.usage.resources(in: $0) ?? [] }) {
+        for present in regions.flatMap({ self.usage.tablesAndIndexes(in: $0) ?? [] }) {
             var resource = BilledResource(present)
             resource.size = sizes[resource.name]
             found[resource.name] = resource
@@ -138,7 +138,7 @@ import Primitives
     }
 
     /// Returns the sizes of the tables and indexes whose partition leaders have all reported.
-    private static func sizes(_ tables: [SupervisorAPI.Partitions.Table]) -> [BilledResource.Name:
+    private static func storageSizes(of tables: [SupervisorAPI.Partitions.Table]) -> [BilledResource.Name:
         BilledResource.Size]
     {
         var sizes: [BilledResource.Name: BilledResource.Size] = [:]
@@ -154,26 +154,26 @@ import Primitives
         return sizes
     }
 
-    private func gaps(since: Double, _ regions: [String]) -> [String] {
+    private func describeDataGaps(since: Double, in regions: [String]) -> [String] {
         let lost = self.losses.filter { $0.value > since }.keys.sorted()
         let lists = [
             (lost, "exited and lost up to a second of usage counts"),
-            (self.usage.silent, "did not report the latest usage"),
-            (regions.filter { self.usage.resources(in: $0) == nil }, "never reported a table list"),
+            (self.usage.unresponsiveNodes, "did not report the latest usage"),
+            (regions.filter { self.usage.tablesAndIndexes(in: $0) == nil }, "never reported a table list"),
         ]
-        return lists.filter { !$0.0.isEmpty }.map { "\(NameList.text($0.0, max: 4)) \($0.1)" }
+        return lists.filter { !$0.0.isEmpty }.map { "\(NameList.format($0.0, max: 4)) \($0.1)" }
             + (self.log.isFull ? ["there were too many tables to track"] : [])
     }
 }
 
 extension BilledResource.Name {
-    fileprivate init(_ subject: UsageSubject) {
+    fileprivate init(_ subject: TableOrIndexID) {
         self.init(table: subject.table, region: subject.region, index: subject.index)
     }
 }
 
 extension BilledResource {
-    fileprivate init(_ resource: CapacityResource) {
+    fileprivate init(_ resource: TableOrIndexCapacity) {
         self.init(Name(resource.subject))
         let (reads, writes) = resource.provisioned
         if !resource.isOnDemand {
@@ -185,10 +185,10 @@ extension BilledResource {
 }
 
 extension Telemetry {
-    public func traffic(_ request: SupervisorAPI.TrafficRequest) async -> JSONValue {
-        await self.trafficMonitor.observation(
+    public func reportBillableTraffic(_ request: SupervisorAPI.TrafficRequest) async -> JSONValue {
+        await self.trafficMonitor.reportTraffic(
             request,
             regions: self.cluster.regionNames
-        ) { (try? await self.partitions.list(table: nil, region: nil).tables) ?? [] }
+        ) { (try? await self.partitions.listPartitions(table: nil, region: nil).tables) ?? [] }
     }
 }

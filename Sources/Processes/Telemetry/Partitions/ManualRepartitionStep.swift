@@ -48,7 +48,7 @@ public enum ManualRepartitionStep: Equatable, Sendable {
             keyPosition.map { keyPosition in partitions.count { $0.from <= keyPosition } }
             ?? request.partition ?? 0
         guard position >= 1, position <= partitions.count - (isMerge ? 1 : 0) else {
-            let has = "\(name) has \(DisplayFormat.count(partitions.count, "partition")) in this region"
+            let has = "\(name) has \(DisplayFormat.pluralize(partitions.count, "partition")) in this region"
             let text =
                 position == partitions.count
                 ? "partition \(position) is the last one: there is no next partition to merge it "
@@ -81,12 +81,12 @@ public enum ManualRepartitionStep: Equatable, Sendable {
             return
         }
         let span = KeySpan(from: partition.from, to: partition.to)
-        let (first, last) = (KeySpan.token(of: span.from), KeySpan.token(of: span.to))
+        let (first, last) = (KeySpan.token(atBoundary: span.from), KeySpan.token(atBoundary: span.to))
         guard last - first >= 2 else {
             let text = "cannot find a split point: \(blocker)"
             self = .reject(status: 409, text, hint: "Specify a key: --at KEY")
             return
         }
-        self = .propose(parents: [id], at: KeySpan.boundary(of: last - (last - first) / 2))
+        self = .propose(parents: [id], at: KeySpan.boundary(atToken: last - (last - first) / 2))
     }
 }

@@ -7,21 +7,21 @@ import JSON
 
 /// Serves the requests of `atoll partitions`, `partition split` and `partition merge`.
 @MainLoop public struct PartitionAdminController {
-    public let processes: Processes
+    public let processes: ClusterProcessManager
     private var cluster: ClusterContext { self.processes.cluster }
 
     /// How long a split or a merge may take to begin: longer than an election.
     private static let timeout: UInt64 = 15_000_000_000
 
     /// Serves `GET /v1/partitions`.
-    public func list(table: String?, region: String?) async throws(APIError)
+    public func listPartitions(table: String?, region: String?) async throws(APIError)
         -> SupervisorAPI.Partitions
     {
-        if let region { try self.cluster.check(regions: [region]) }
-        let regions = await self.poll(table: table, region: region)
+        if let region { try self.cluster.validateRegions([region]) }
+        let regions = await self.pollPartitions(table: table, region: region)
         let silent = regions.filter { $0.latest == nil }.map(\.region)
         let tables = regions.flatMap(\.listing)
-        if let table, tables.isEmpty, silent.isEmpty { throw Self.tableNotFound(table, in: region) }
+        if let table, tables.isEmpty, silent.isEmpty { throw Self.tableNotFoundError(table, in: region) }
         let latest = regions.compactMap(\.latest).first
         return SupervisorAPI.Partitions {
             ($0.tables, $0.silent) = (tables, silent)
@@ -42,14 +42,14 @@ import JSON
             let hint = "List the partitions: atoll partitions \(table)"
             throw APIError(400, "specify the partition with exactly one of \(options)", hint: hint)
         }
-        if let region { try self.cluster.check(regions: [region]) }
+        if let region { try self.cluster.validateRegions([region]) }
         let end = self.cluster.loop.now + Self.timeout
         var request = request
         while true {
-            let regions = await self.poll(table: table, region: region, key: key)
+            let regions = await self.pollPartitions(table: table, region: region, key: key)
             // Do not skip an unresponsive region, or the split would happen in an unintended one.
             guard let summary = regions.first(where: { $0.latest == nil || !$0.tables.isEmpty })
-            else { throw Self.tableNotFound(table, in: region) }
+            else { throw Self.tableNotFoundError(table, in: region) }
             guard summary.latest != nil else {
                 throw APIError(
                     503,
@@ -68,20 +68,20 @@ import JSON
                     let pending = SupervisorAPI.Reshape.Pending { $0.id = partition }
                     throw APIError(202, "still searching for the split point", details: pending)
                 }
-                _ = await self.post(NodeAPI.findSplitPoint, .init { $0.partition = partition }, to: node)
+                _ = await self.postToNode(NodeAPI.findSplitPoint, body: .init { $0.partition = partition }, node: node)
             case .propose(let parents, let at):
-                return try await self.propose(parents, at: at, of: table, summary)
+                return try await self.proposeRepartition(of: parents, at: at, table: table, summary: summary)
             }
             await self.cluster.loop.sleep(milliseconds: 50)
         }
     }
 
     /// Proposes a split or merge to the catalog's leader until it has begun or is rejected.
-    private func propose(
-        _ parents: [UInt64],
+    private func proposeRepartition(
+        of parents: [UInt64],
         at: String?,
-        of table: String,
-        _ summary: RegionPartitionSummary
+        table: String,
+        summary: RegionPartitionSummary
     ) async throws(APIError) -> SupervisorAPI.Reshape {
         let proposal = NodeAPI.ReshapeRequest { ($0.parents, $0.at) = (parents, at) }
         let end = self.cluster.loop.now + Self.timeout
@@ -89,10 +89,10 @@ import JSON
         var summary = summary
         var wasProposed = false
         while self.cluster.loop.now < end {
-            let response = await self.post(NodeAPI.repartition, proposal, to: summary.latest?.catalogLeader)
+            let response = await self.postToNode(NodeAPI.repartition, body: proposal, node: summary.latest?.catalogLeader)
             wasProposed = wasProposed || response?.status == 200
             await self.cluster.loop.sleep(milliseconds: 20)
-            summary = await self.poll(table: table, region: summary.region).first ?? summary
+            summary = await self.pollPartitions(table: table, region: summary.region).first ?? summary
             // Check this first: a retry is rejected if the earlier proposal has succeeded.
             let begun = Self.repartitions(in: summary).first {
                 $0.parents == parents && !former.contains($0.heirs)
@@ -122,22 +122,22 @@ import JSON
         summary.tables.flatMap { $0.underWay + $0.history }
     }
 
-    private func post<Request>(
+    private func postToNode<Request>(
         _ route: Route<Request, Acknowledgment>,
-        _ body: Request,
-        to name: String?
+        body: Request,
+        node name: String?
     ) async -> HTTPClientResponse? {
         guard let node = self.processes.nodes.first(where: { $0.name == name }) else { return nil }
-        return try? await self.cluster.http.send(route.request(body, port: node.port)).get()
+        return try? await self.cluster.http.send(route.makeRequest(body, port: node.port)).get()
     }
 
     /// Polls the partitions of one region, or of all regions in topology order.
-    public func poll(table: String?, region: String?, key: String? = nil) async
+    public func pollPartitions(table: String?, region: String?, key: String? = nil) async
         -> [RegionPartitionSummary]
     {
         let nodes = self.processes.nodes
         let request = NodeAPI.PartitionsRequest { ($0.table, $0.key) = (table, key) }
-        let responses = await self.processes.poll(NodeAPI.partitions, request)
+        let responses = await self.processes.pollNodes(NodeAPI.partitions, request: request)
         return self.cluster.regionNames.filter { region == nil || $0 == region }
             .map { region in
                 let reports = zip(nodes, responses).filter { $0.0.region == region }
@@ -146,7 +146,7 @@ import JSON
             }
     }
 
-    public static func tableNotFound(_ table: String, in region: String?) -> APIError {
+    public static func tableNotFoundError(_ table: String, in region: String?) -> APIError {
         let text = "there is no table \(table)" + (region.map { " in \($0)" } ?? "")
         return APIError(404, text, hint: "List the tables: atoll status")
     }

@@ -53,19 +53,19 @@ public struct RegionPartitionSummary: Sendable {
             Listing.Table {
                 ($0.region, $0.table, $0.index) = (self.region, table.table, table.index)
                 ($0.bornWith, $0.history) = (table.bornWith, table.history)
-                $0.partitions = table.partitions.enumerated().map(self.servingEntry)
-                $0.underWay = table.underWay.map(self.progress)
-                $0.retired = table.retired.map(self.retiredEntry)
+                $0.partitions = table.partitions.enumerated().map(self.describePartition)
+                $0.underWay = table.underWay.map(self.repartitionProgress)
+                $0.retired = table.retired.map(self.describeRetiredPartition)
             }
         }
     }
 
-    private func servingEntry(at position: Int, _ partition: Report.Partition) -> Listing.Partition {
+    private func describePartition(at position: Int, _ partition: Report.Partition) -> Listing.Partition {
         let (lead, hot) = (self.leader(of: partition.id), self.hot[partition.id])
         let replicas = (self.replicas[partition.id] ?? []).map(\.report)
         let measured = partition.nodes.map(self.measuring.contains)
-        func rate(_ count: (Report.Replica) -> UInt64?) -> BoundedMetric {
-            let sum = Self.units(replicas.compactMap(count).reduce(0, +))
+        func sumReplicaRates(_ count: (Report.Replica) -> UInt64?) -> BoundedMetric {
+            let sum = Self.roundUpToUnits(thousandths: replicas.compactMap(count).reduce(0, +))
             return !measured.contains(false)
                 ? .exact(sum) : measured.contains(true) ? .atLeast(sum) : .unknown
         }
@@ -75,8 +75,8 @@ public struct RegionPartitionSummary: Sendable {
             ($0.fromKey, $0.toKey) = (partition.fromKey, partition.toKey)
             ($0.nodes, $0.place, $0.leader) = (partition.nodes, position + 1, lead?.node)
             ($0.items, $0.bytes) = (lead?.report.items, lead?.report.bytes)
-            ($0.readUnits, $0.readUnitsMin, $0.readUnitsMax) = rate(\.reads).bounds
-            ($0.writeUnits, $0.writeUnitsMin, $0.writeUnitsMax) = rate(\.writes).bounds
+            ($0.readUnits, $0.readUnitsMin, $0.readUnitsMax) = sumReplicaRates(\.reads).bounds
+            ($0.writeUnits, $0.writeUnitsMin, $0.writeUnitsMax) = sumReplicaRates(\.writes).bounds
             $0.hotForNs = hot?.hotForNs
             if isLarge { $0.obstacle = lead?.report.obstacle }
             if case let blocker?? = hot?.obstacle { $0.obstacle = blocker }
@@ -85,7 +85,7 @@ public struct RegionPartitionSummary: Sendable {
     }
 
     /// Converts thousandths to units, rounding up so that light traffic does not show as zero.
-    private static func units(_ thousandths: UInt64) -> UInt64 { (thousandths + 999) / 1_000 }
+    private static func roundUpToUnits(thousandths: UInt64) -> UInt64 { (thousandths + 999) / 1_000 }
 
     /// Merges the sketches of all replicas.
     ///
@@ -104,21 +104,21 @@ public struct RegionPartitionSummary: Sendable {
         return sorted.prefix(Self.keysMax).map { key, rate in
             Listing.HotKey {
                 ($0.key, $0.unitsMin) = (key, rate.least / 1_000)
-                $0.unitsMax = isComplete ? Self.units(rate.most) : nil
+                $0.unitsMax = isComplete ? Self.roundUpToUnits(thousandths: rate.most) : nil
             }
         }
     }
 
-    private func progress(of repartition: NodeAPI.Succession) -> Listing.InFlightRepartition {
-        func bytes(_ partitions: [UInt64]) -> UInt64? {
+    private func repartitionProgress(of repartition: NodeAPI.Succession) -> Listing.InFlightRepartition {
+        func totalBytes(_ partitions: [UInt64]) -> UInt64? {
             let known = partitions.compactMap { self.leader(of: $0)?.report.bytes }
             return known.count == partitions.count ? known.reduce(0, +) : nil
         }
-        let sizes = (bytes(repartition.parents), bytes(repartition.heirs))
+        let sizes = (totalBytes(repartition.parents), totalBytes(repartition.heirs))
         return .init(repartition, Listing.Progress { ($0.bytes, $0.bytesCopied) = sizes })
     }
 
-    private func retiredEntry(_ partition: Report.Retired) -> Listing.Retired {
+    private func describeRetiredPartition(_ partition: Report.Retired) -> Listing.Retired {
         let lead = self.leader(of: partition.id)
         var entry = partition
         if lead == nil { entry.waitsFor.append("a leader") }

@@ -8,15 +8,15 @@ struct RepartitionEventDetector {
 
     /// Describes the new operations in a report; a region's first report only sets the baseline.
     mutating func newEvents(in repartitions: [NodeAPI.Succession], of region: String) -> [String] {
-        func end(_ repartition: NodeAPI.Succession) -> UInt64 { repartition.endedAtNs ?? 0 }
+        func endTime(_ repartition: NodeAPI.Succession) -> UInt64 { repartition.endedAtNs ?? 0 }
         let children = repartitions.map(\.heirs)
-        let since = max(self.known[region]?.since ?? 0, repartitions.first.map(end) ?? 0)
+        let since = max(self.known[region]?.since ?? 0, repartitions.first.map(endTime) ?? 0)
         guard let known = self.known.updateValue((children, since), forKey: region) else { return [] }
         // After a table is deleted, older operations of other tables reappear in the list.
-        return repartitions.drop { end($0) < known.since }
+        return repartitions.drop { endTime($0) < known.since }
             .filter { !known.children.contains($0.heirs) }
             .map {
-                let name = PartitionView.name($0.table ?? "", index: $0.index ?? nil)
+                let name = PartitionView.qualifiedName($0.table ?? "", index: $0.index ?? nil)
                 return "\(name) in \(region): \(PartitionView.describeRepartition($0))"
             }
     }

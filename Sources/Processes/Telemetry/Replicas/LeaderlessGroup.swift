@@ -85,7 +85,7 @@ public struct LeaderlessGroupSummary: Equatable, Sendable {
     /// `us-east-1: music 2 and music 4 have had no leader for at least 12.0 s`.
     public var text: String {
         let isOne = self.names.count == 1
-        let start = "\(self.region): \(NameList.text(self.names, max: Self.namedMax)) "
+        let start = "\(self.region): \(NameList.format(self.names, max: Self.namedMax)) "
         guard self.isLost else {
             let time = self.silentMilliseconds.map {
                 " for at least \(DisplayFormat.duration($0 * 1_000_000))"
@@ -95,7 +95,7 @@ public struct LeaderlessGroupSummary: Equatable, Sendable {
         }
         let disks =
             (self.lostDisks.count == 1 ? "disk of " : "disks of ")
-            + NameList.text(self.lostDisks, max: Self.namedMax)
+            + NameList.format(self.lostDisks, max: Self.namedMax)
             + (self.lostDisks.count == 1 ? " was" : " were")
         // Only the catalog knew which tables there were.
         let lost =
@@ -129,7 +129,7 @@ public struct LeaderlessGroupSummary: Equatable, Sendable {
             + "aws dynamodb update-table \(target) --global-secondary-index-updates "
             + "'Delete={IndexName=\(parts[1])}'"
             + (others.isEmpty
-                ? "" : "; repeat for \(NameList.text(Array(others), max: Self.namedMax))")
+                ? "" : "; repeat for \(NameList.format(Array(others), max: Self.namedMax))")
     }
 
     public func status(resetCommands: String) -> LeaderlessStatus {

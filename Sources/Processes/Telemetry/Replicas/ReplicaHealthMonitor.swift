@@ -37,14 +37,14 @@ import Primitives
         var report = ReplicaHealthReport(
             members: self.nodes.filter { !$0.isGone }.map { ($0.name, $0.region) }
         )
-        self.add(await self.poll(request), to: &report)
+        self.mergeResponses(await self.poll(request), into: &report)
         report.erased = self.erased
         // Group IDs are per region, so each node reports on its own region's groups with these IDs.
-        let uncertain = Set(report.regions.flatMap { report.groupsToInspect(in: $0) }).sorted()
+        let uncertain = Set(report.regions.flatMap { report.groupsWithUncertainLeader(in: $0) }).sorted()
         for start in stride(from: 0, to: uncertain.count, by: Self.groupsPerRequestMax) {
             let ids = uncertain[start..<min(start + Self.groupsPerRequestMax, uncertain.count)]
             let list = ids.map { "\($0)" }.joined(separator: ",")
-            self.add(await self.poll(.init { $0.groups = list }), to: &report)
+            self.mergeResponses(await self.poll(.init { $0.groups = list }), into: &report)
         }
         // Read this again: a node that started meanwhile may have received new replicas.
         report.erased = self.erased
@@ -53,15 +53,15 @@ import Primitives
 
     private var erased: Set<String> { Set(self.nodes.filter(\.isErased).map(\.name)) }
 
-    private func add(_ responses: [NodeAPI.Copies?], to report: inout ReplicaHealthReport) {
+    private func mergeResponses(_ responses: [NodeAPI.Copies?], into report: inout ReplicaHealthReport) {
         for (node, response) in zip(self.nodes, responses) {
-            if let response { report.merge(response, of: node.name) }
+            if let response { report.mergeResponse(response, of: node.name) }
         }
     }
 
     /// Returns the groups that erasing these nodes' disks would lose, after waiting out transient
     /// states.
-    public func losses(without nodes: [Int]) async -> DiskLosses {
+    public func impactOfErasing(disksOf nodes: [Int]) async -> DiskLossImpact {
         let names = nodes.map { self.nodes[$0].name }
         let regions = Set(nodes.map { self.nodes[$0].region })
         let deadline = self.loop.now + Self.timeout
@@ -69,32 +69,32 @@ import Primitives
             let incarnations = await self.fetchReport().liveIncarnations(in: regions).joined(separator: ",")
             let losing = names.joined(separator: ",")
             let request = NodeAPI.CopiesRequest { ($0.losing, $0.alive) = (losing, incarnations) }
-            let losses = await self.fetchReport(request).losses(without: names)
+            let losses = await self.fetchReport(request).impactOfErasing(disksOf: names)
             if losses.isEmpty || self.loop.now > deadline { return losses }
             await self.loop.sleep(milliseconds: 100)
         }
     }
 
     /// The regions that can never serve again, because too many disks of their catalogs are lost.
-    public func deadRegions() async -> Set<String> {
+    public func permanentlyLostRegions() async -> Set<String> {
         if self.loop.now - self.deadCheckedAt >= Self.deadInterval {
             let report = await self.fetchReport()
-            self.dead = Set(report.regions.filter(report.isDead))
+            self.dead = Set(report.regions.filter(report.isRegionLost))
             self.deadCheckedAt = self.loop.now
         }
         return self.dead
     }
 
     /// Returns the groups that are permanently lost.
-    public func lostGroups() async -> [LeaderlessGroupSummary] {
+    public func permanentlyLostGroups() async -> [LeaderlessGroupSummary] {
         LeaderlessGroupSummary.summarize(await self.fetchReport().leaderless.filter(\.isLost))
     }
 
     /// Waits for recovery, and describes the groups and replicas that are still unhealthy.
     ///
-    /// `resetCommands` returns the commands that reset a region. Replicas that are only cut off or
+    /// `regionResetCommandLine` returns the commands that reset a region. Replicas that are only cut off or
     /// behind are listed only with `includingLagging`.
-    public func remainingProblems(includingLagging withLate: Bool = false, _ resetCommands: @MainLoop (String) -> String) async
+    public func findUnhealthyReplicas(includingLagging withLate: Bool = false, resetCommands: @MainLoop (String) -> String) async
         -> [String]
     {
         let start = self.loop.now

@@ -16,11 +16,11 @@ public struct ReplicaHealthReport: Sendable {
     public init(members: [(node: String, region: String)]) { self.members = members }
 
     /// Merges a node's response; later responses from it only add group views.
-    public mutating func merge(_ copies: NodeAPI.Copies, of node: String) {
+    public mutating func mergeResponse(_ copies: NodeAPI.Copies, of node: String) {
         guard self.members.contains(where: { $0.node == node }) else { return }
         if self.responses[node] == nil { self.responses[node] = copies }
-        for account in copies.accounts ?? [] {
-            self.groupViews[node, default: [:]][account.id] = account
+        for view in copies.accounts ?? [] {
+            self.groupViews[node, default: [:]][view.id] = view
         }
     }
 
@@ -44,7 +44,7 @@ public struct ReplicaHealthReport: Sendable {
     }
 
     /// Whether every node of a region has responded or is known to be erased.
-    private func isFullyKnown(_ region: String) -> Bool {
+    private func allNodesAccountedFor(in region: String) -> Bool {
         self.members.allSatisfy {
             $0.region != region || self.responses[$0.node] != nil || self.erased.contains($0.node)
         }
@@ -83,7 +83,7 @@ public struct ReplicaHealthReport: Sendable {
             let latest = self.responses(in: region).max(by: { $0.catalogVersion < $1.catalogVersion })
         else {
             // Without any response, the catalog is the only group known to exist.
-            return self.isFullyKnown(region) ? [0] : []
+            return self.allNodesAccountedFor(in: region) ? [0] : []
         }
         // A lease can outlast the majority's disks, but such a leader can commit nothing more.
         var led: Set<UInt64> = []
@@ -110,14 +110,14 @@ public struct ReplicaHealthReport: Sendable {
                 }
                 let hasMajority = followed.count { $0 == leader } + 1 > own.voters.count / 2
                 return hasMajority && self.canReachQuorum(own)
-                    && !self.leaderless(id, in: region).isReportable
+                    && !self.describeLeaderlessGroup(id, in: region).isReportable
             }
         }
     }
 
     /// Returns the groups to query all nodes about: the leaderless ones, or all while a disk is
     /// lost.
-    public func groupsToInspect(in region: String) -> [UInt64] {
+    public func groupsWithUncertainLeader(in region: String) -> [UInt64] {
         let lacksDisk = self.members.contains {
             $0.region == region
                 && (self.erased.contains($0.node) || self.responses[$0.node]?.incarnation == 0)
@@ -125,44 +125,44 @@ public struct ReplicaHealthReport: Sendable {
         return self.leaderlessGroupIDs(in: region) + (lacksDisk ? self.responses(in: region).flatMap(\.led) : [])
     }
 
-    private func canReachQuorum(_ account: NodeAPI.Copies.Account) -> Bool {
-        !account.held || self.quorumMargin(of: account).spare >= 0
+    private func canReachQuorum(_ view: NodeAPI.Copies.Account) -> Bool {
+        !view.held || self.quorumMargin(of: view).spare >= 0
     }
 
     /// Returns the voters whose disks were lost, and how many more the group could lose and keep a
     /// majority.
-    private func quorumMargin(of account: NodeAPI.Copies.Account) -> (spare: Int, lost: [String]) {
-        let lost = account.voters.filter { voter in
+    private func quorumMargin(of view: NodeAPI.Copies.Account) -> (spare: Int, lost: [String]) {
+        let lost = view.voters.filter { voter in
             self.responses[voter.node].map { $0.incarnation != voter.incarnation }
                 ?? self.erased.contains(voter.node)
         }
-        let needed = account.voters.count / 2 + 1
-        return (account.voters.count - lost.count - needed, lost.map(\.node))
+        let needed = view.voters.count / 2 + 1
+        return (view.voters.count - lost.count - needed, lost.map(\.node))
     }
 
     public var leaderless: [LeaderlessGroup] {
         self.regions.flatMap { region in
-            self.leaderlessGroupIDs(in: region).map { self.leaderless($0, in: region) }
+            self.leaderlessGroupIDs(in: region).map { self.describeLeaderlessGroup($0, in: region) }
         }
     }
 
-    private func leaderless(_ id: UInt64, in region: String) -> LeaderlessGroup {
+    private func describeLeaderlessGroup(_ id: UInt64, in region: String) -> LeaderlessGroup {
         let nodes = self.members.filter { $0.region == region }.map(\.node)
-        let accounts = nodes.compactMap { self.groupViews[$0]?[id] }
-        let held = accounts.filter(\.held)
+        let views = nodes.compactMap { self.groupViews[$0]?[id] }
+        let held = views.filter(\.held)
         var group = LeaderlessGroup(
             region: region,
             id: id,
-            name: accounts.first?.name ?? (id == 0 ? "the catalog" : "\(id)"),
-            members: accounts.first?.voters.map(\.node) ?? []
+            name: views.first?.name ?? (id == 0 ? "the catalog" : "\(id)"),
+            members: views.first?.voters.map(\.node) ?? []
         )
         // The replica that last had a leader gives the most accurate duration.
         group.silentMilliseconds = held.compactMap(\.silentMs).min()
-        group.isFollowed = held.contains { account in
-            account.leader.map { self.responses[$0] == nil } ?? false
+        group.isFollowed = held.contains { view in
+            view.leader.map { self.responses[$0] == nil } ?? false
         }
         guard !held.isEmpty else {
-            if self.isFullyKnown(region) {
+            if self.allNodesAccountedFor(in: region) {
                 group.isLost = true
                 group.lostDisks = group.members.isEmpty ? nodes : group.members
             }
@@ -176,33 +176,33 @@ public struct ReplicaHealthReport: Sendable {
     }
 
     /// Whether a region can never serve again: its catalog is lost.
-    public func isDead(_ region: String) -> Bool {
-        self.isFullyKnown(region) && self.leaderlessGroupIDs(in: region).contains(0)
-            && self.leaderless(0, in: region).isLost
+    public func isRegionLost(_ region: String) -> Bool {
+        self.allNodesAccountedFor(in: region) && self.leaderlessGroupIDs(in: region).contains(0)
+            && self.describeLeaderlessGroup(0, in: region).isLost
     }
 
     // MARK: Disks that may be lost
 
     /// Returns the groups that erasing these nodes' disks would lose; the poll must have named the
     /// same nodes.
-    public func losses(without nodes: [String]) -> DiskLosses {
-        var losses = DiskLosses()
+    public func impactOfErasing(disksOf nodes: [String]) -> DiskLossImpact {
+        var losses = DiskLossImpact()
         let concerned = Set(self.members.filter { nodes.contains($0.node) }.map(\.region))
         for region in self.regions where concerned.contains(region) {
             let responses = self.responses(in: region)
             guard !responses.isEmpty else {
-                losses.add(EndangeredGroup(silentRegion: region))
+                losses.addGroup(AtRiskRaftGroup(silentRegion: region))
                 continue
             }
             for endangered in responses.compactMap(\.endangered) {
-                let groups = endangered.groups.map { EndangeredGroup($0, region: region) }
-                losses.add(groups, count: endangered.count)
+                let groups = endangered.groups.map { AtRiskRaftGroup($0, region: region) }
+                losses.addGroups(groups, count: endangered.count)
             }
             for id in self.leaderlessGroupIDs(in: region) {
-                let group = self.leaderless(id, in: region)
+                let group = self.describeLeaderlessGroup(id, in: region)
                 guard group.members.isEmpty || group.members.contains(where: nodes.contains)
                 else { continue }
-                losses.add(EndangeredGroup(group))
+                losses.addGroup(AtRiskRaftGroup(group))
             }
         }
         return losses

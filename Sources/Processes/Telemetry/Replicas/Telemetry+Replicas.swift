@@ -19,7 +19,7 @@ extension Telemetry {
                 continue
             }
             if progress.isInSync { node.needsRebuild = false }
-            node.rebuildProgress = node.rebuildWatermark.merge(progress)
+            node.rebuildProgress = node.rebuildWatermark.mergeProgress(progress)
         }
         return report
     }

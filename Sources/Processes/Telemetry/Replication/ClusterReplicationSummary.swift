@@ -36,13 +36,13 @@ public struct ClusterReplicationSummary: Sendable {
     /// Records one poll of all nodes, with nil for those that did not respond.
     ///
     /// A poll that a later one has overtaken is ignored.
-    public mutating func record(_ responses: [NodeAPI.Changes?], polledAt askedAt: UInt64, receivedAt heardAt: UInt64) {
+    public mutating func recordPoll(_ responses: [NodeAPI.Changes?], polledAt askedAt: UInt64, receivedAt heardAt: UInt64) {
         guard askedAt >= self.polledAt else { return }
         self.polledAt = askedAt
         for (node, response) in responses.enumerated() {
             self.present[node] = response != nil
             guard let response else { continue }
-            var nodeReport = NodeReplicationReport(response, of: node, heardAt: heardAt)
+            var nodeReport = NodeReplicationReport(response, of: node, receivedAt: heardAt)
             // A node that lost its disk has forgotten the tables, so keep its previous catalog.
             if let former = self.reports[node], former.report.catalogVersion > response.catalogVersion
             {
@@ -60,25 +60,25 @@ public struct ClusterReplicationSummary: Sendable {
     }
 
     private mutating func rebuildRegionStates() {
-        var accounts: [RegionReplicationState] = []
+        var states: [RegionReplicationState] = []
         for case (let node, let region?) in self.regions.enumerated() {
-            let index = accounts.firstIndex { $0.name == region } ?? accounts.count
-            if index == accounts.count { accounts.append(RegionReplicationState(name: region)) }
+            let index = states.firstIndex { $0.name == region } ?? states.count
+            if index == states.count { states.append(RegionReplicationState(name: region)) }
             guard let nodeReport = self.reports[node] else { continue }
-            accounts[index].merge(nodeReport, isPresent: self.present[node])
+            states[index].merge(nodeReport, isResponding: self.present[node])
         }
-        self.regionStates = accounts
+        self.regionStates = states
     }
 
-    public func state(of region: String) -> RegionReplicationState? {
+    public func regionState(of region: String) -> RegionReplicationState? {
         self.regionStates.first { $0.name == region }
     }
 
-    public func isResponding(_ region: String) -> Bool { self.state(of: region)?.isPresent ?? false }
+    public func isResponding(_ region: String) -> Bool { self.regionState(of: region)?.isResponding ?? false }
 
     /// Returns the tables that a region last reported.
     public func tableNames(in region: String) -> [String] {
-        self.state(of: region)?.tables.keys.sorted() ?? []
+        self.regionState(of: region)?.tables.keys.sorted() ?? []
     }
 
     /// The MRSC tables, once for each region that has a replica, in no particular order.
@@ -89,14 +89,14 @@ public struct ClusterReplicationSummary: Sendable {
     }
 
     /// The state of the MRSC tables, according to the responding nodes.
-    public var strongTableStates: [StrongTable] {
-        let nodeReports = self.regions.indices.compactMap { node -> StrongTable.NodeReport? in
+    public var strongTableStates: [MRSCTableReport] {
+        let nodeReports = self.regions.indices.compactMap { node -> MRSCTableReport.NodeReport? in
             guard let region = self.regions[node], let nodeReport = self.currentReport(of: node)
             else { return nil }
             let (version, tables) = (nodeReport.report.catalogVersion, nodeReport.report.strongTables ?? [])
             return .init(region: region, catalogVersion: version, tables: tables)
         }
-        return StrongTable.all(from: nodeReports)
+        return MRSCTableReport.collectTables(from: nodeReports)
     }
 
     /// Returns a node's report from the latest poll, or nil if it did not respond.
@@ -107,7 +107,7 @@ public struct ClusterReplicationSummary: Sendable {
     /// The state of the triggers; progress on unresponsive nodes is unknown.
     public var triggers: ClusterTriggerSummary {
         var summary = ClusterTriggerSummary()
-        for account in self.regionStates { summary.add(definitions: account.triggers, of: account.name) }
+        for regionState in self.regionStates { summary.add(definitions: regionState.triggers, of: regionState.name) }
         for node in self.regions.indices {
             summary.add(readers: self.currentReport(of: node)?.report.triggers?.readers ?? [])
         }
@@ -117,18 +117,18 @@ public struct ClusterReplicationSummary: Sendable {
     // MARK: Queries
 
     /// The backlog of each global table from each of its regions to each other one.
-    public func backlogs(now: UInt64) -> [LagReport.Route: Backlog] {
-        var backlogs: [LagReport.Route: Backlog] = [:]
+    public func backlogs(now: UInt64) -> [LagReport.TableRegionPair: ReplicationBacklog] {
+        var backlogs: [LagReport.TableRegionPair: ReplicationBacklog] = [:]
         for source in self.regionStates {
             for destination in self.regionStates where destination.name != source.name {
                 let link = RegionPairBacklog(source: source, destination: destination)
-                for name in link.linkedTables {
-                    let route = LagReport.Route(
+                for name in link.replicatedTables {
+                    let route = LagReport.TableRegionPair(
                         table: name,
                         source: source.name,
                         destination: destination.name
                     )
-                    backlogs[route] = link.backlog(of: name, now)
+                    backlogs[route] = link.tableBacklog(of: name, now: now)
                 }
             }
         }
@@ -136,17 +136,17 @@ public struct ClusterReplicationSummary: Sendable {
     }
 
     /// Returns, by region, the data that exists nowhere else and cannot be replicated now.
-    public func stranded(now: UInt64) -> [StrandedChanges] {
+    public func unreplicatedData(now: UInt64) -> [UnreplicatedRegionData] {
         self.regionStates.compactMap { source in
-            var nearest: [UInt64: Backlog] = [:]
+            var nearest: [UInt64: ReplicationBacklog] = [:]
             var unheard: Set<String> = []
             for destination in self.regionStates where destination.name != source.name {
                 let link = RegionPairBacklog(source: source, destination: destination)
-                for name in link.linkedTables {
+                for name in link.replicatedTables {
                     if source.tables[name] == nil { unheard.insert(name) }
                     for sender in source.sourcePartitions(of: name)
-                    where source.partitions[sender.id]?.lead == nil {
-                        let backlog = link.backlog(of: sender, in: name, now)
+                    where source.partitions[sender.id]?.leader == nil {
+                        let backlog = link.partitionBacklog(of: sender, in: name, now: now)
                         nearest[sender.id] = Self.smallerBacklog(nearest[sender.id] ?? backlog, backlog)
                     }
                 }
@@ -154,15 +154,15 @@ public struct ClusterReplicationSummary: Sendable {
             // A retired partition whose changes have all been replicated strands nothing.
             let stranded =
                 nearest.values.filter { $0 != .none }
-                + unheard.map { _ in Backlog.unknown(heardAt: source.heardAt) }
-            let ownTables = source.isPresent ? [] : self.singleRegionTables(of: source)
+                + unheard.map { _ in ReplicationBacklog.unknown(lastResponseAt: source.lastResponseAt) }
+            let ownTables = source.isResponding ? [] : self.singleRegionTables(of: source)
             guard !stranded.isEmpty || !ownTables.isEmpty else { return nil }
-            return StrandedChanges(
+            return UnreplicatedRegionData(
                 region: source.name,
-                isPresent: source.isPresent,
+                isPresent: source.isResponding,
                 hasGlobalTables: !stranded.isEmpty,
-                backlog: stranded.isEmpty ? .silent(since: source.heardAt) : .sum(stranded),
-                ownTables: ownTables
+                backlog: stranded.isEmpty ? .unresponsiveSource(since: source.lastResponseAt) : .sum(stranded),
+                singleRegionTables: ownTables
             )
         }
     }
@@ -176,13 +176,13 @@ public struct ClusterReplicationSummary: Sendable {
             table.regions.keys.allSatisfy { $0 == source.name }
                 || others.allSatisfy {
                     $0.tables[name] == nil
-                        && !RegionPairBacklog(source: source, destination: $0).areLinked(in: name)
+                        && !RegionPairBacklog(source: source, destination: $0).replicates(table: name)
                 }
         }.keys.sorted()
     }
 
     /// Returns the smaller of two backlogs, preferring a known one to an unknown one.
-    private static func smallerBacklog(_ one: Backlog, _ other: Backlog) -> Backlog {
+    private static func smallerBacklog(_ one: ReplicationBacklog, _ other: ReplicationBacklog) -> ReplicationBacklog {
         guard let left = one.changes.lowerBound, let right = other.changes.lowerBound else {
             return one.changes.lowerBound == nil ? other : one
         }

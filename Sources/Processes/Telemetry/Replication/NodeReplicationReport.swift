@@ -27,7 +27,7 @@ public struct NodeReplicationReport: Sendable {
         public var isLost = false
 
         /// Returns the serving partitions that overlap a key range.
-        public func serving(_ span: KeySpan) -> ArraySlice<Partition> {
+        public func partitions(overlapping span: KeySpan) -> ArraySlice<Partition> {
             var (low, high) = (0, self.serving.count)
             while low < high {
                 let middle = (low + high) / 2
@@ -42,7 +42,7 @@ public struct NodeReplicationReport: Sendable {
     }
 
     /// A partition in another region from which changes have arrived.
-    struct Origin: Hashable, Sendable {
+    struct SourcePartition: Hashable, Sendable {
         var region: String
         var partition: UInt64
     }
@@ -57,19 +57,19 @@ public struct NodeReplicationReport: Sendable {
         /// The number of its oldest conflicts that it has discarded.
         var conflictsDiscarded: UInt64 { self.conflicts - self.report.conflictsKept }
 
-        func link(to region: String) -> NodeAPI.Changes.Way? {
+        func replicationProgress(to region: String) -> NodeAPI.Changes.Way? {
             self.report.ways.first { $0.destination == region }
         }
     }
 
     let node: Int
-    public var heardAt: UInt64
+    public var receivedAt: UInt64
     /// The node's response, without its tables.
     public var report: NodeAPI.Changes
     public var tables: [String: Table] = [:]
 
-    init(_ report: NodeAPI.Changes, of node: Int, heardAt: UInt64) {
-        (self.node, self.heardAt, self.report) = (node, heardAt, report)
+    init(_ report: NodeAPI.Changes, of node: Int, receivedAt: UInt64) {
+        (self.node, self.receivedAt, self.report) = (node, receivedAt, report)
         self.report.tables = []
         for entry in report.tables {
             var table = Table(voters: entry.voters ?? [], isLost: entry.lost == true)

@@ -11,12 +11,12 @@ struct RegionPairBacklog {
     let destination: RegionReplicationState
 
     /// The tables that replicate asynchronously between the two regions.
-    var linkedTables: [String] { self.authority.tables.keys.filter(self.areLinked) }
+    var replicatedTables: [String] { self.authority.tables.keys.filter(self.replicates) }
 
     /// Whether the two regions replicate this table asynchronously.
     ///
     /// MRSC tables do not count: their acknowledged writes never exist in only one region.
-    func areLinked(in name: String) -> Bool {
+    func replicates(table name: String) -> Bool {
         guard let table = self.authority.tables[name], table.voters.isEmpty else { return false }
         return table.regions[self.source.name] != nil && table.regions[self.destination.name] != nil
     }
@@ -24,32 +24,32 @@ struct RegionPairBacklog {
     /// The region whose catalog to trust; a silent region may not know that its replica was
     /// removed.
     private var authority: RegionReplicationState {
-        self.source.isPresent || !self.destination.isPresent ? self.source : self.destination
+        self.source.isResponding || !self.destination.isResponding ? self.source : self.destination
     }
 
-    func backlog(of table: String, _ now: UInt64) -> Backlog {
+    func tableBacklog(of table: String, now: UInt64) -> ReplicationBacklog {
         let senders = self.source.sourcePartitions(of: table)
-        guard !senders.isEmpty else { return .unknown(heardAt: self.source.heardAt) }
-        return .sum(senders.map { self.backlog(of: $0, in: table, now) })
+        guard !senders.isEmpty else { return .unknown(lastResponseAt: self.source.lastResponseAt) }
+        return .sum(senders.map { self.partitionBacklog(of: $0, in: table, now: now) })
     }
 
-    func backlog(of sender: NodeReplicationReport.Partition, in table: String, _ now: UInt64) -> Backlog {
+    func partitionBacklog(of sender: NodeReplicationReport.Partition, in table: String, now: UInt64) -> ReplicationBacklog {
         guard !sender.isFullyReplicated else { return .none }
         guard let counted = self.source.partitions[sender.id] else {
-            return .unknown(heardAt: self.source.heardAt)
+            return .unknown(lastResponseAt: self.source.lastResponseAt)
         }
-        let arrived = self.appliedRange(of: sender, in: table)
-        if let link = counted.lead?.link(to: self.destination.name) {
-            return Self.backlog(of: link, arrived: arrived, now)
+        let arrived = self.appliedChangeBounds(of: sender, in: table)
+        if let link = counted.leader?.replicationProgress(to: self.destination.name) {
+            return Self.unacknowledgedBacklog(of: link, arrived: arrived, now: now)
         }
-        let former = counted.formerLead?.link(to: self.destination.name)
+        let former = counted.formerLeader?.replicationProgress(to: self.destination.name)
         if sender.isRetired, counted.isClosed {
             // A region that joined later was backfilled by the child partitions.
-            let isOwed = counted.lead == nil && (counted.formerLead == nil || former != nil)
+            let isOwed = counted.leader == nil && (counted.formerLeader == nil || former != nil)
             let known = max(arrived?.lowerBound ?? 0, former?.acknowledged ?? 0)
             if !isOwed || known >= counted.changes { return .none }
         }
-        guard let held = arrived?.upperBound else { return .unknown(heardAt: counted.heardAt) }
+        guard let held = arrived?.upperBound else { return .unknown(lastResponseAt: counted.lastResponseAt) }
         // The destination's count leaves out the changes that were delivered past a pause.
         let delivered = former.flatMap { link in link.early.map { link.acknowledged + $0 } } ?? 0
         let missing = counted.changes - min(counted.changes, max(held, delivered))
@@ -58,14 +58,14 @@ struct RegionPairBacklog {
             if let former, former.acknowledged == held, let oldest = former.oldestNs {
                 age = .exact((now - min(now, oldest)) / 1_000)
             } else {
-                age = .atLeast((now - min(now, counted.heardAt)) / 1_000)
+                age = .atLeast((now - min(now, counted.lastResponseAt)) / 1_000)
             }
         }
-        return Backlog(
+        return ReplicationBacklog(
             changes: .atLeast(missing),
             bytes: .unknown,
             age: age,
-            heardAt: counted.heardAt
+            lastResponseAt: counted.lastResponseAt
         )
     }
 
@@ -74,13 +74,13 @@ struct RegionPairBacklog {
     /// It has all changes up to the lower bound and none beyond the upper one; in between, only
     /// some of its partitions have theirs. Returns nil if one of those partitions is silent, or if
     /// the region is joining, because backfilled items are not counted as changes.
-    func appliedRange(of sender: NodeReplicationReport.Partition, in table: String) -> ClosedRange<UInt64>? {
+    func appliedChangeBounds(of sender: NodeReplicationReport.Partition, in table: String) -> ClosedRange<UInt64>? {
         let destination = self.destination
         guard let table = destination.tables[table], table.regions[destination.name] == false
         else { return nil }
         var counts: [ClosedRange<UInt64>] = []
-        for receiver in table.serving(sender.span) {
-            guard let holder = destination.partitions[receiver.id], holder.isPresent else {
+        for receiver in table.partitions(overlapping: sender.span) {
+            guard let holder = destination.partitions[receiver.id], holder.isResponding else {
                 return nil
             }
             counts.append(
@@ -93,11 +93,11 @@ struct RegionPairBacklog {
     }
 
     /// Returns a leader's unacknowledged changes, minus those known to have arrived anyway.
-    private static func backlog(
+    private static func unacknowledgedBacklog(
         of link: NodeAPI.Changes.Way,
         arrived: ClosedRange<UInt64>?,
-        _ now: UInt64
-    ) -> Backlog {
+        now: UInt64
+    ) -> ReplicationBacklog {
         let age = link.oldestNs.map { (now - min(now, $0)) / 1_000 } ?? 0
         let beyondAcknowledged = { (count: UInt64) in count - min(count, link.acknowledged) }
         let unacknowledged = beyondAcknowledged(arrived?.lowerBound ?? 0)
@@ -105,13 +105,13 @@ struct RegionPairBacklog {
         let missing = link.backlogChanges - unacknowledged
         let isExact = arrived.map { beyondAcknowledged($0.upperBound) == unacknowledged } ?? false
         if isExact, unacknowledged == 0 {
-            return Backlog(
+            return ReplicationBacklog(
                 changes: .exact(missing),
                 bytes: .exact(link.backlogBytes),
                 age: .exact(age)
             )
         }
-        return Backlog(
+        return ReplicationBacklog(
             changes: isExact ? .exact(missing) : .atMost(missing),
             bytes: .atMost(link.backlogBytes),
             age: .atMost(age)

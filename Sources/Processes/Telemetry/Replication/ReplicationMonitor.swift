@@ -5,7 +5,7 @@ import EventLoop
 import HTTPClient
 
 /// The interval between polls of the nodes' change counters.
-public enum ChangePollInterval {
+public enum ReplicationPollInterval {
     /// The minimum interval, in milliseconds.
     public static let interval: UInt64 = 1_000
     static let pauseMax: UInt64 = 5_000
@@ -13,7 +13,7 @@ public enum ChangePollInterval {
     private static let share: UInt64 = 20
 
     /// Returns the next interval, given the slowest response time apart from timeouts.
-    public static func pause(after responseTime: UInt64) -> UInt64 {
+    public static func nextInterval(responseTime: UInt64) -> UInt64 {
         min(max(self.interval, responseTime * self.share), self.pauseMax)
     }
 }
@@ -50,18 +50,18 @@ public enum ChangePollInterval {
         let polled = self.nodes.filter(\.shouldRespond)
         var pages = [NodeAPI.Changes?](repeating: nil, count: self.nodes.count)
         let results = await self.http.sendAll(
-            polled.map { NodeAPI.changes.request(port: $0.port, timeoutMilliseconds: 1_000) }
+            polled.map { NodeAPI.changes.makeRequest(port: $0.port, timeoutMilliseconds: 1_000) }
         )
         var slowest: UInt64 = 0
         for (node, result) in zip(polled, results) {
-            guard var page = self.responses.response(result, port: node.port) else { continue }
-            node.convertTimes(in: &page)
+            guard var page = self.responses.decodeResponse(result, port: node.port) else { continue }
+            node.convertToSupervisorClock(&page)
             pages[node.index] = page
             slowest = max(slowest, (try? result.get().elapsed) ?? 0)
         }
-        self.summary.record(pages, polledAt: polledAt, receivedAt: self.loop.now)
-        for account in self.summary.regionStates where account.heardAt != nil {
-            for text in self.repartitionEvents.newEvents(in: account.repartitions, of: account.name) { self.onRepartition(text) }
+        self.summary.recordPoll(pages, polledAt: polledAt, receivedAt: self.loop.now)
+        for region in self.summary.regionStates where region.lastResponseAt != nil {
+            for text in self.repartitionEvents.newEvents(in: region.repartitions, of: region.name) { self.onRepartition(text) }
         }
         return slowest
     }
@@ -69,7 +69,7 @@ public enum ChangePollInterval {
 
 extension NodeProcess {
     /// Converts the monotonic times of a node on another host to the supervisor's clock.
-    fileprivate func convertTimes(in page: inout NodeAPI.Changes) {
+    fileprivate func convertToSupervisorClock(_ page: inout NodeAPI.Changes) {
         guard self.agent != nil else { return }
         for (replicaIndex, replica) in page.replicas.enumerated() {
             for (index, link) in (replica.lead?.ways ?? []).enumerated() {

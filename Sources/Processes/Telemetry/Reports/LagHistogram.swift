@@ -25,9 +25,9 @@ public struct LagHistogram: Equatable, Sendable {
     }
 
     /// The midpoint in nanoseconds and the count of each nonempty bucket, in ascending order.
-    public var filled: [(value: UInt64, count: UInt64)] {
+    public var nonEmptyBuckets: [(value: UInt64, count: UInt64)] {
         self.counts.sorted { $0.key < $1.key }
-            .map { (LogLinearBuckets.middle(of: $0.key), $0.value) }
+            .map { (LogLinearBuckets.midpoint(ofBucket: $0.key), $0.value) }
     }
 
     /// Returns the nearest-rank quantile in nanoseconds, or nil if the histogram is empty.
@@ -35,7 +35,7 @@ public struct LagHistogram: Equatable, Sendable {
         guard self.total > 0 else { return nil }
         let rank = max(1, (self.total * perMille + 999) / 1_000)
         var seen: UInt64 = 0
-        for (value, count) in self.filled {
+        for (value, count) in self.nonEmptyBuckets {
             seen += count
             if seen >= rank { return value }
         }

@@ -4,7 +4,7 @@ public import ControlAPI
 /// Replication lag of the whole cluster, merged from what its nodes measured.
 public struct LagReport: Equatable, Sendable {
     /// A table's replication path from one region to another.
-    public struct Route: Hashable, Comparable, Sendable {
+    public struct TableRegionPair: Hashable, Comparable, Sendable {
         public var table: String
         public var source: String
         public var destination: String
@@ -32,36 +32,36 @@ public struct LagReport: Equatable, Sendable {
         /// Returns a quantile, capped at the exact maximum because a bucket's midpoint may exceed
         /// it; nil if nothing arrived.
         public func quantile(perMille: UInt64) -> UInt64? {
-            self.bounded(self.histogram.quantile(perMille: perMille))
+            self.cappedMicroseconds(from: self.histogram.quantile(perMille: perMille))
         }
 
-        var untilSentMedian: UInt64? { self.bounded(self.untilSent.quantile(perMille: 500)) }
+        var untilSentMedian: UInt64? { self.cappedMicroseconds(from: self.untilSent.quantile(perMille: 500)) }
 
-        private func bounded(_ nanoseconds: UInt64?) -> UInt64? {
+        private func cappedMicroseconds(from nanoseconds: UInt64?) -> UInt64? {
             nanoseconds.map { min($0 / 1_000, self.max) }
         }
     }
 
-    public private(set) var windows: [Route: [Window]] = [:]
-    public private(set) var backlogs: [Route: Backlog]
+    public private(set) var windows: [TableRegionPair: [Window]] = [:]
+    public private(set) var backlogs: [TableRegionPair: ReplicationBacklog]
     /// The unresponsive regions, whose arrivals and backlogs are unknown.
     private let silent: Set<String>
     /// By region, the time until which samples may be missing because a node exited or is silent.
     public var incompleteUntil: [String: UInt64] = [:]
     /// For an index, the number of its table's partitions that no leader has reported.
-    private var unreportedPartitions: [Route: Int] = [:]
+    private var unreportedPartitions: [TableRegionPair: Int] = [:]
 
-    public init(backlogs: [Route: Backlog] = [:], silent: Set<String> = []) {
+    public init(backlogs: [TableRegionPair: ReplicationBacklog] = [:], silent: Set<String> = []) {
         self.backlogs = backlogs
         self.silent = silent
     }
 
-    public var routes: [Route] { Set(self.windows.keys).union(self.backlogs.keys).sorted() }
+    public var routes: [TableRegionPair] { Set(self.windows.keys).union(self.backlogs.keys).sorted() }
 
     /// Merges one node's arrivals into the counts, maxima and histograms.
-    public mutating func addArrivals(_ entries: [NodeAPI.Lag.Inbound]) {
+    public mutating func addInboundLag(_ entries: [NodeAPI.Lag.Inbound]) {
         for entry in entries {
-            let route = Route(
+            let route = TableRegionPair(
                 table: entry.table,
                 source: entry.source,
                 destination: entry.destination
@@ -80,12 +80,12 @@ public struct LagReport: Equatable, Sendable {
     /// Adds the unsent changes that one node reports.
     public mutating func addBacklogs(_ entries: [NodeAPI.Lag.Outbound]) {
         for entry in entries {
-            let route = Route(
+            let route = TableRegionPair(
                 table: entry.table,
                 source: entry.source,
                 destination: entry.destination
             )
-            let backlog = Backlog(
+            let backlog = ReplicationBacklog(
                 changes: .exact(entry.backlogChanges),
                 bytes: entry.backlogBytes.map { .exact($0) } ?? .unknown,
                 age: .exact(entry.watermarkAgeUs)
@@ -97,41 +97,41 @@ public struct LagReport: Equatable, Sendable {
         }
     }
 
-    private func backlog(of route: Route) -> Backlog? {
+    private func backlog(of route: TableRegionPair) -> ReplicationBacklog? {
         guard let backlog = self.backlogs[route] else { return nil }
-        return self.unreportedPartitions[route] ?? 0 > 0 ? backlog + .unknown(heardAt: nil) : backlog
+        return self.unreportedPartitions[route] ?? 0 > 0 ? backlog + .unknown(lastResponseAt: nil) : backlog
     }
 
     /// The window, in seconds, that a route without arrivals stands for.
     private static let longestSeconds = 60
 
     /// Whether all that arrived within a window is counted.
-    private func isComplete(_ window: Window, _ route: Route, now: UInt64) -> Bool {
+    private func hasAllSamples(in window: Window, route: TableRegionPair, now: UInt64) -> Bool {
         let seconds = UInt64(window.seconds > 0 ? window.seconds : Self.longestSeconds)
         return self.incompleteUntil[route.destination].map { $0 + seconds * 1_000_000_000 < now } ?? true
     }
 
     /// Returns one entry per route and window; a route without arrivals has one, with a zero count.
-    public func entries(now: UInt64) -> [SupervisorAPI.LagEntry] {
+    public func makeEntries(now: UInt64) -> [SupervisorAPI.LagEntry] {
         var entries: [SupervisorAPI.LagEntry] = []
         for route in self.routes {
             let isResponding = !self.silent.contains(route.destination)
             // If both ends respond, a route without a backlog has been removed.
             let isOver = isResponding && !self.silent.contains(route.source)
-            let backlog = self.backlog(of: route) ?? (isOver ? .none : .unknown(heardAt: nil))
+            let backlog = self.backlog(of: route) ?? (isOver ? .none : .unknown(lastResponseAt: nil))
             for window in self.windows[route] ?? [Window(seconds: 0)] {
                 let arrivals = SupervisorAPI.LagWindow {
                     ($0.table, $0.source) = (route.table, route.source)
                     ($0.destination, $0.window) = (route.destination, window.seconds)
                     $0.count = isResponding ? window.count : nil
-                    $0.isWhole = isResponding && self.isComplete(window, route, now: now)
+                    $0.isWhole = isResponding && self.hasAllSamples(in: window, route: route, now: now)
                     $0.p50Us = window.quantile(perMille: 500)
                     $0.p90Us = window.quantile(perMille: 900)
                     $0.p99Us = window.quantile(perMille: 990)
                     $0.maxUs = window.count > 0 ? window.max : nil
                     $0.untilSentP50Us = window.untilSentMedian
                 }
-                entries.append(.init(arrivals, backlog.bounds(now: now)))
+                entries.append(.init(arrivals, backlog.encodeBounds(now: now)))
             }
         }
         return entries

@@ -7,35 +7,35 @@ import Topology
 
 /// Reports replication lag between regions, and from tables to their indexes.
 extension Telemetry {
-    public func lag() async -> SupervisorAPI.Lag {
-        await self.changes.poll()
-        let summary = self.changes.summary
+    public func replicationLag() async -> SupervisorAPI.Lag {
+        await self.replication.poll()
+        let summary = self.replication.summary
         let now = self.cluster.loop.now
         var report = LagReport(
             backlogs: summary.backlogs(now: now),
             silent: Set(self.cluster.regionNames.filter { !summary.isResponding($0) })
         )
-        let responses = await self.processes.poll(NodeAPI.lag)
-        for case let response? in responses { report.addArrivals(response.inbound) }
-        report.incompleteUntil = self.sampleGapEnds(responses)
+        let responses = await self.processes.pollNodes(NodeAPI.lag)
+        for case let response? in responses { report.addInboundLag(response.inbound) }
+        report.incompleteUntil = self.missingSampleEndTimes(responses)
         let (hosts, nodes) = (self.processes.hosts, self.processes.nodes)
-        var entries = report.entries(now: now)
+        var entries = report.makeEntries(now: now)
         for (index, entry) in entries.enumerated() where hosts != nil {
-            let offset = hosts?.clockOffset(from: entry.source, to: entry.destination, nodes)
+            let offset = hosts?.clockOffset(from: entry.source, to: entry.destination, nodes: nodes)
             entries[index].base.clockOffsetNs = .some(offset?.nanoseconds)
             entries[index].base.clockErrorNs = .some(offset?.error)
         }
         return SupervisorAPI.Lag {
-            ($0.lag, $0.stranded) = (entries, self.stranded())
-            $0.hosts = hosts?.status(nodes) ?? []
+            ($0.lag, $0.stranded) = (entries, self.unreplicatedData())
+            $0.hosts = hosts?.hostStatuses(of: nodes) ?? []
             $0.strong = Set(summary.strongTables.map(\.name)).sorted()
         }
     }
 
     /// Returns, by region, the time until which the nodes' lag samples may be missing.
-    private func sampleGapEnds(_ responses: [NodeAPI.Lag?]) -> [String: UInt64] {
+    private func missingSampleEndTimes(_ responses: [NodeAPI.Lag?]) -> [String: UInt64] {
         let earlier =
-            self.cluster.options.admission.startsFresh || self.processes.hosts != nil
+            self.cluster.options.startupPlan.startsFresh || self.processes.hosts != nil
             ? nil : self.cluster.startedAt
         var times: [String: UInt64] = [:]
         for (node, response) in zip(self.processes.nodes, responses) {
@@ -49,27 +49,27 @@ extension Telemetry {
     }
 
     /// Returns the data that exists only in regions that cannot replicate it.
-    public func stranded() -> [SupervisorAPI.Stranded] {
+    public func unreplicatedData() -> [SupervisorAPI.Stranded] {
         let now = self.cluster.loop.now
-        return self.changes.summary.stranded(now: now).map { $0.message(now: now) }
+        return self.replication.summary.unreplicatedData(now: now).map { $0.makeReport(now: now) }
     }
 
     /// Returns the lag from tables to their global secondary indexes, within each region.
     public func indexLag() async -> SupervisorAPI.IndexLag {
         var report = LagReport()
-        let responses = await self.processes.poll(NodeAPI.lag)
-        report.incompleteUntil = self.sampleGapEnds(responses)
+        let responses = await self.processes.pollNodes(NodeAPI.lag)
+        report.incompleteUntil = self.missingSampleEndTimes(responses)
         for case let response? in responses {
-            report.addArrivals(response.indexes.inbound)
+            report.addInboundLag(response.indexes.inbound)
             report.addBacklogs(response.indexes.outbound)
         }
         return SupervisorAPI.IndexLag {
-            ($0.lag, $0.silent) = (report.entries(now: self.cluster.loop.now), self.silentRegions(responses))
+            ($0.lag, $0.silent) = (report.makeEntries(now: self.cluster.loop.now), self.unresponsiveRegions(in: responses))
         }
     }
 
     /// Returns the regions in which no node responded.
-    func silentRegions<Response>(_ responses: [Response?]) -> [String] {
+    func unresponsiveRegions<Response>(in responses: [Response?]) -> [String] {
         self.cluster.topology.presentRegions.filter { region in
             region.nodes.allSatisfy {
                 Int($0.index) >= responses.count || responses[Int($0.index)] == nil

@@ -8,11 +8,11 @@ struct ParsedRequest {
     /// The names of the table's key attributes; a successful request may itself reveal them.
     var keyNames: [String]?
     /// The first read or write of the request.
-    private let part: RequestSummary.Part?
+    private let part: RequestSummary.ItemOperation?
 
     /// Parses a request; returns nil if it does not use `table`.
     init?(_ request: LoggedRequest, _ raw: GatewayAPI.RawBody, table: String?) {
-        let body = Self.body(head: Array(raw.head.utf8), tail: raw.tail.map { Array($0.utf8) })
+        let body = Self.parseTruncatedBody(head: Array(raw.head.utf8), tail: raw.tail.map { Array($0.utf8) })
         let summary = RequestSummary(operation: request.operation, body: body)
         guard table.map(summary.tables.contains) ?? true else { return nil }
         self.part = summary.parts.first { table ?? $0.table == $0.table }
@@ -34,13 +34,13 @@ struct ParsedRequest {
     var needsKeyNames: Bool { self.part?.kind == .put && self.keyNames == nil }
 
     /// Returns the request with its key as a ``KeyPattern``.
-    func completed(fallbackKeyNames: [String: [String]]) -> LoggedRequest {
+    func requestWithKey(fallbackKeyNames: [String: [String]]) -> LoggedRequest {
         guard let part = self.part else { return self.request }
         let names =
             part.kind == .put
             ? self.keyNames ?? fallbackKeyNames[part.table] : part.attributes.members?.map(\.name)
         let terms = (names ?? []).compactMap { name in
-            part.text(of: name).map { "\(name)=\(Self.escaped($0))" }
+            part.attributeText(of: name).map { "\(name)=\(Self.escapeKeyValue($0))" }
         }
         var request = self.request
         request.key =
@@ -48,7 +48,7 @@ struct ParsedRequest {
         return request
     }
 
-    private static func escaped(_ text: String) -> String {
+    private static func escapeKeyValue(_ text: String) -> String {
         let bytes = text.utf8.flatMap { #"\*,"#.utf8.contains($0) ? [Self.backslash, $0] : [$0] }
         return String(decoding: bytes, as: UTF8.self)
     }
@@ -59,16 +59,16 @@ struct ParsedRequest {
     private static let quote = UInt8(ascii: "\"")
 
     /// Parses a body, or the complete values at the two ends of a long one.
-    private static func body(head: [UInt8], tail: [UInt8]?) -> JSONValue {
-        func parse(_ bytes: [UInt8]) -> JSONValue { (try? JSONValue(parsing: bytes)) ?? [:] }
-        guard let tail else { return parse(head) }
-        return parse(self.repairHead(head)).adding(parse(self.repairTail(tail)))
+    private static func parseTruncatedBody(head: [UInt8], tail: [UInt8]?) -> JSONValue {
+        func parseJSON(_ bytes: [UInt8]) -> JSONValue { (try? JSONValue(parsing: bytes)) ?? [:] }
+        guard let tail else { return parseJSON(head) }
+        return parseJSON(self.repairJSONPrefix(head)).addingMembers(parseJSON(self.repairJSONSuffix(tail)))
     }
 
     /// Cuts the start of a JSON text at its last comma, and closes the brackets that are open.
-    private static func repairHead(_ head: [UInt8]) -> [UInt8] {
+    private static func repairJSONPrefix(_ head: [UInt8]) -> [UInt8] {
         var (closers, cut) = ([UInt8](), (index: 0, closers: [UInt8]()))
-        for index in self.indexesOutsideStrings(of: head, head.indices) {
+        for index in self.indexesOutsideStrings(of: head, among: head.indices) {
             switch Unicode.Scalar(head[index]) {
             case "{": closers.append(UInt8(ascii: "}"))
             case "[": closers.append(UInt8(ascii: "]"))
@@ -81,9 +81,9 @@ struct ParsedRequest {
     }
 
     /// Returns an object of the top-level members that are complete at the end of a JSON text.
-    private static func repairTail(_ tail: [UInt8]) -> [UInt8] {
+    private static func repairJSONSuffix(_ tail: [UInt8]) -> [UInt8] {
         var (depth, start) = (0, tail.count)
-        for index in self.indexesOutsideStrings(of: tail, tail.indices.reversed()) {
+        for index in self.indexesOutsideStrings(of: tail, among: tail.indices.reversed()) {
             switch Unicode.Scalar(tail[index]) {
             case "}", "]": depth += 1
             case "{", "[": depth -= 1
@@ -95,7 +95,7 @@ struct ParsedRequest {
     }
 
     /// Returns the indexes that are outside strings, given that the first one is.
-    private static func indexesOutsideStrings(of bytes: [UInt8], _ indexes: some Sequence<Int>) -> [Int] {
+    private static func indexesOutsideStrings(of bytes: [UInt8], among indexes: some Sequence<Int>) -> [Int] {
         var isInString = false
         return indexes.filter { index in
             guard bytes[index] == Self.quote else { return !isInString }

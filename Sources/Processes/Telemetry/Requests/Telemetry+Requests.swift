@@ -11,7 +11,7 @@ extension Telemetry {
     /// The most tables whose keys one read of the log looks up.
     private static let keyLookupsMax = 32
 
-    public func requestMetrics(_ query: RequestMetricsQuery) async throws(APIError)
+    public func fetchRequestMetrics(_ query: RequestMetricsQuery) async throws(APIError)
         -> RequestMetrics
     {
         guard (1...RequestMetricsQuery.secondsMax).contains(query.last ?? 1) else {
@@ -23,11 +23,11 @@ extension Telemetry {
         return try await self.callGateway(GatewayAPI.requestMetrics, query)
     }
 
-    public func requests(_ query: RequestLogQuery) async throws(APIError) -> RequestLogPage {
+    public func fetchRequestLog(_ query: RequestLogQuery) async throws(APIError) -> RequestLogPage {
         guard (1...RequestLogQuery.limitMax).contains(query.limit ?? 1) else {
             throw APIError(400, "the limit must be from 1 to \(RequestLogQuery.limitMax)")
         }
-        if let region = query.region { try self.cluster.check(regions: [region]) }
+        if let region = query.region { try self.cluster.validateRegions([region]) }
         let raw = try await self.callGateway(GatewayAPI.requests, query)
         var requests = zip(raw.page.requests, raw.bodies).compactMap {
             ParsedRequest($0, $1, table: query.table)
@@ -40,21 +40,21 @@ extension Telemetry {
             names[table] = requests[index].keyNames ?? names[table]
             requests[index].keyNames = names[table]
         }
-        names.merge(await self.keyNames(for: requests.filter(\.needsKeyNames))) { $1 }
+        names.merge(await self.fetchKeyAttributeNames(for: requests.filter(\.needsKeyNames))) { $1 }
         var page = raw.page
-        page.requests = requests.map { $0.completed(fallbackKeyNames: names) }
+        page.requests = requests.map { $0.requestWithKey(fallbackKeyNames: names) }
         return page
     }
 
     /// Looks up the key attributes of the requests' tables; a node of the same region is preferred.
-    private func keyNames(for requests: [ParsedRequest]) async -> [String: [String]] {
+    private func fetchKeyAttributeNames(for requests: [ParsedRequest]) async -> [String: [String]] {
         let nodes = self.processes.members.filter(\.shouldRespond)
         var lookups: [String: HTTPClient.Request] = [:]
         for request in requests.reversed().map(\.request) where lookups.count < Self.keyLookupsMax {
             guard let table = request.table, lookups[table] == nil,
                 let node = nodes.first(where: { $0.region == request.region }) ?? nodes.first
             else { continue }
-            lookups[table] = NodeAPI.access.request(
+            lookups[table] = NodeAPI.access.makeRequest(
                 .init { $0.table = table },
                 port: node.port,
                 timeoutMilliseconds: 1_000
@@ -62,7 +62,7 @@ extension Telemetry {
         }
         var names: [String: [String]] = [:]
         for result in await self.cluster.http.sendAll(Array(lookups.values)) {
-            guard let table = NodeAPI.access.response(result)?.table else { continue }
+            guard let table = NodeAPI.access.decodeResponse(result)?.table else { continue }
             names[table.name] = (table.keys.partition + table.keys.sort).compactMap {
                 $0.first?.string
             }

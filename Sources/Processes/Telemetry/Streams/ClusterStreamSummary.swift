@@ -3,7 +3,7 @@ public import ControlAPI
 
 /// The streams of all regions, merged from the reports of their partitions' leaders.
 public struct ClusterStreamSummary: Sendable {
-    private struct Name: Hashable, Comparable {
+    private struct StreamIdentity: Hashable, Comparable {
         var table: String
         var region: String
         var label: String
@@ -45,7 +45,7 @@ public struct ClusterStreamSummary: Sendable {
                 let spans = parents.filter { $0.key < id }.map {
                     KeySpan(from: $1.range.from, to: $1.range.to)
                 }
-                return !KeySpan.merged(spans).contains { $0.contains(keys) }
+                return !KeySpan.mergeOverlapping(spans).contains { $0.contains(keys) }
             }.compactMap { $1.keptSinceNs }.max()
         }
 
@@ -56,7 +56,7 @@ public struct ClusterStreamSummary: Sendable {
         }
     }
 
-    private var streams: [Name: Stream] = [:]
+    private var streams: [StreamIdentity: Stream] = [:]
     private var hasResponded: [String: Bool] = [:]
 
     public init() {}
@@ -69,7 +69,7 @@ public struct ClusterStreamSummary: Sendable {
         self.hasResponded[region] = self.hasResponded[region] == true || response != nil
         guard let response else { return }
         for entry in response.streams {
-            let name = Name(table: entry.table, region: region, label: entry.stream)
+            let name = StreamIdentity(table: entry.table, region: region, label: entry.stream)
             var stream = self.streams[name] ?? Stream()
             stream.view = entry.view
             // Some nodes learn later than others that a stream was disabled.
@@ -98,15 +98,15 @@ public struct ClusterStreamSummary: Sendable {
     }
 
     /// Reports all streams, or those of one table.
-    public func report(of table: String?) -> SupervisorAPI.Streams {
-        let streams = self.entries { name, _ in table == nil || name.table == table }
+    public func makeReport(of table: String?) -> SupervisorAPI.Streams {
+        let streams = self.describeStreams { name, _ in table == nil || name.table == table }
         return SupervisorAPI.Streams { ($0.streams, $0.silent) = (streams, self.silent) }
     }
 
     /// The streams that the size limit trims before their retention expires.
-    public var shortStreams: [SupervisorAPI.Stream] { self.entries { $1.limit == "size" } }
+    public var shortStreams: [SupervisorAPI.Stream] { self.describeStreams { $1.limit == "size" } }
 
-    private func entries(_ isWanted: (Name, Stream) -> Bool) -> [SupervisorAPI.Stream] {
+    private func describeStreams(where isWanted: (StreamIdentity, Stream) -> Bool) -> [SupervisorAPI.Stream] {
         self.streams.filter(isWanted).sorted { $0.key < $1.key }.map { name, stream in
             SupervisorAPI.Stream {
                 ($0.table, $0.region, $0.stream) = (name.table, name.region, name.label)

@@ -6,9 +6,9 @@ import HTTPClient
 
 /// Reports streams, and rolls their shards over.
 extension Telemetry {
-    public func streams() async -> ClusterStreamSummary {
+    public func pollStreams() async -> ClusterStreamSummary {
         var summary = ClusterStreamSummary()
-        let responses = await self.processes.poll(NodeAPI.streams, timeoutMilliseconds: 1_000)
+        let responses = await self.processes.pollNodes(NodeAPI.streams, timeoutMilliseconds: 1_000)
         for (node, response) in zip(self.processes.nodes, responses) {
             summary.merge(response, of: node.region)
         }
@@ -19,12 +19,12 @@ extension Telemetry {
     private static let rollTimeout: UInt64 = 10_000_000_000
 
     /// Closes the open shards of a table's stream, and waits until new ones replace them.
-    public func rollShards(_ request: SupervisorAPI.RollRequest) async throws(APIError)
+    public func rollOverShards(_ request: SupervisorAPI.RollRequest) async throws(APIError)
         -> SupervisorAPI.RolledShards
     {
         let (table, region) = (request.table, request.region)
-        if let region { try self.cluster.check(regions: [region]) }
-        let summary = await self.streams()
+        if let region { try self.cluster.validateRegions([region]) }
+        let summary = await self.pollStreams()
         if let silent = summary.silent.first(where: { region == nil || $0 == region }) {
             throw APIError(
                 409,
@@ -51,7 +51,7 @@ extension Telemetry {
             }
             left[region] = shards
         }
-        try await self.roll(left, of: table)
+        try await self.rollOverUntilClosed(left, of: table)
         let rolled = left.sorted { $0.key < $1.key }.map { region, shards in
             SupervisorAPI.RolledShards.Region { ($0.region, $0.shards) = (region, shards.count) }
         }
@@ -59,7 +59,7 @@ extension Telemetry {
     }
 
     /// Repeats the rollover request until all of these shards are closed.
-    private func roll(_ shards: [String: [UInt64: UInt64]], of table: String) async throws(APIError)
+    private func rollOverUntilClosed(_ shards: [String: [UInt64: UInt64]], of table: String) async throws(APIError)
     {
         var left = shards
         let end = self.cluster.loop.now + Self.rollTimeout
@@ -69,13 +69,13 @@ extension Telemetry {
                 let regions = left.keys.sorted().joined(separator: ", ")
                 throw APIError(
                     409,
-                    "\(DisplayFormat.count(count, "shard")) of \(table) did not roll over in \(regions)",
+                    "\(DisplayFormat.pluralize(count, "shard")) of \(table) did not roll over in \(regions)",
                     hint: "See atoll streams \(table), and atoll status."
                 )
             }
-            await self.sendRollRequests(left)
+            await self.sendRolloverRequests(left)
             await self.cluster.loop.sleep(milliseconds: 20)
-            let now = await self.streams().openShards(of: table)
+            let now = await self.pollStreams().openShards(of: table)
             for (region, shards) in left {
                 let open = (now[region] ?? nil) ?? shards
                 left[region] = shards.filter { open[$0.key] == $0.value }
@@ -85,12 +85,12 @@ extension Telemetry {
     }
 
     /// Sends the request to every node of the regions; each acts on the partitions that it leads.
-    private func sendRollRequests(_ shards: [String: [UInt64: UInt64]]) async {
+    private func sendRolloverRequests(_ shards: [String: [UInt64: UInt64]]) async {
         let requests = self.processes.nodes.filter(\.shouldRespond).compactMap {
             node -> HTTPClient.Request? in
             guard let own = shards[node.region] else { return nil }
             let roll = own.sorted { $0.key < $1.key }.map { [$0.key, $0.value] }
-            return NodeAPI.rollShards.request(.init { $0.roll = roll }, port: node.port)
+            return NodeAPI.rollShards.makeRequest(.init { $0.roll = roll }, port: node.port)
         }
         _ = await self.cluster.http.sendAll(requests)
     }

@@ -8,9 +8,9 @@ extension Telemetry {
     private static let itemConflictsMax = 20
 
     /// Reads one item from its leader in every region, and finds the conflicts on it.
-    public func item(_ request: ItemRequest) async throws(APIError) -> SupervisorAPI.ItemReport {
+    public func inspectItem(_ request: ItemRequest) async throws(APIError) -> SupervisorAPI.ItemReport {
         let regions = self.cluster.regionNames
-        let reports = await self.poll(NodeAPI.item, request)
+        let reports = await self.pollNodesByRegion(NodeAPI.item, request: request)
         let found = regions.flatMap { reports[$0] ?? [] }.filter { !$0.replicas.isEmpty }
         let name = Escape.terminal(request.table)
         guard let schema = found.first?.keySchema else {
@@ -40,7 +40,7 @@ extension Telemetry {
             }
         }
         let limit = Self.itemConflictsMax
-        report.conflicts = await self.conflicts.latest(max: limit, table: request.table, key: key)
+        report.conflicts = await self.conflicts.latestConflicts(max: limit, table: request.table, key: key)
             .conflicts
         return report
     }

@@ -8,9 +8,9 @@ extension Telemetry {
     private typealias Summary = SupervisorAPI.TableSummary
     private typealias NodeTable = NodeAPI.TableDescriptions.Table
 
-    public func tables() async -> SupervisorAPI.TableList {
+    public func listTables() async -> SupervisorAPI.TableList {
         let regions = self.cluster.regionNames
-        let reports = await self.poll(NodeAPI.tables, NoParameters())
+        let reports = await self.pollNodesByRegion(NodeAPI.tables, request: NoParameters())
         var list = SupervisorAPI.TableList { $0.unknown = regions.filter { reports[$0] == nil } }
         // The position in the list of each table, by its name and its global ID or only region.
         var positions: [[String]: Int] = [:]
@@ -25,7 +25,7 @@ extension Telemetry {
                 let position = positions[identity] ?? list.tables.count
                 if position == list.tables.count {
                     positions[identity] = position
-                    list.tables.append(Self.summary(of: table, unknown: list.unknown))
+                    list.tables.append(Self.summarizeTable(table, unknownRegions: list.unknown))
                 }
                 let counts = table.partitions.compactMap { sizes[$0.id] }
                 list.tables[position].replicas.removeAll { $0.region == region }
@@ -51,11 +51,11 @@ extension Telemetry {
     }
 
     /// Calls a route on all running nodes; a region is absent if none of its nodes responds.
-    func poll<Request, Response>(_ route: Route<Request, Response>, _ request: Request) async
+    func pollNodesByRegion<Request, Response>(_ route: Route<Request, Response>, request: Request) async
         -> [String: [Response]]
     {
         var byRegion: [String: [Response]] = [:]
-        let responses = await self.processes.poll(route, request)
+        let responses = await self.processes.pollNodes(route, request: request)
         for case (let node, let response?) in zip(self.processes.nodes, responses) {
             byRegion[node.region, default: []].append(response)
         }
@@ -63,9 +63,9 @@ extension Telemetry {
     }
 
     /// Summarizes a table with the other replicas that its region lists.
-    private static func summary(of table: NodeTable, unknown: [String]) -> Summary {
+    private static func summarizeTable(_ table: NodeTable, unknownRegions: [String]) -> Summary {
         let description = table.description
-        let keys = Self.keys(of: description, definedIn: description)
+        let keys = Self.parseKeySchema(of: description, definedIn: description)
         return Summary {
             $0.name = description["TableName"]?.string ?? ""
             ($0.partitionKey, $0.sortKey) = (keys.partition.first ?? .init(), keys.sort.first)
@@ -79,24 +79,24 @@ extension Telemetry {
                 ("vector", "VectorIndexes"),
             ]
             .flatMap { kind, member in
-                description.list(member).map { Self.index($0, kind: kind, of: description) }
+                description.arrayMember(member).map { Self.summarizeIndex($0, kind: kind, of: description) }
             }
-            $0.witnesses = description.list("GlobalTableWitnesses").compactMap {
+            $0.witnesses = description.arrayMember("GlobalTableWitnesses").compactMap {
                 $0["RegionName"]?.string
             }
-            $0.replicas = description.list("Replicas").map { replica in
+            $0.replicas = description.arrayMember("Replicas").map { replica in
                 Summary.Replica {
                     $0.region = replica["RegionName"]?.string ?? ""
-                    if !unknown.contains($0.region) { $0.status = replica["ReplicaStatus"]?.string }
+                    if !unknownRegions.contains($0.region) { $0.status = replica["ReplicaStatus"]?.string }
                 }
             }
         }
     }
 
-    private static func index(_ index: JSONValue, kind: String, of table: JSONValue)
+    private static func summarizeIndex(_ index: JSONValue, kind: String, of table: JSONValue)
         -> Summary.Index
     {
-        let keys = Self.keys(of: index, definedIn: table)
+        let keys = Self.parseKeySchema(of: index, definedIn: table)
         return Summary.Index {
             ($0.name, $0.kind) = (index["IndexName"]?.string ?? "", kind)
             ($0.partitionKey, $0.sortKey) = (keys.partition.first ?? .init(), keys.sort.first)
@@ -108,16 +108,16 @@ extension Telemetry {
     }
 
     /// Reads the `KeySchema` of a table or index, with the types from the table's definitions.
-    private static func keys(of owner: JSONValue, definedIn table: JSONValue)
+    private static func parseKeySchema(of owner: JSONValue, definedIn table: JSONValue)
         -> (partition: [Summary.Key], sort: [Summary.Key])
     {
-        func attributes(_ role: String) -> [Summary.Key] {
-            let elements = owner.list("KeySchema") + owner.list("SearchSchema")
+        func keyAttributes(_ role: String) -> [Summary.Key] {
+            let elements = owner.arrayMember("KeySchema") + owner.arrayMember("SearchSchema")
             return elements.filter {
                 ($0["KeyType"] ?? $0["SearchSchemaElementType"])?.string == role
             }.map { element in
                 let name = element["AttributeName"]
-                let definition = table.list("AttributeDefinitions").first {
+                let definition = table.arrayMember("AttributeDefinitions").first {
                     $0["AttributeName"] == name
                 }
                 return Summary.Key {
@@ -127,6 +127,6 @@ extension Telemetry {
                 }
             }
         }
-        return (attributes("HASH"), attributes("RANGE"))
+        return (keyAttributes("HASH"), keyAttributes("RANGE"))
     }
 }

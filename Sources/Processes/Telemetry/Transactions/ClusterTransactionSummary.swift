@@ -22,7 +22,7 @@ public struct ClusterTransactionSummary: Sendable {
     }
 
     /// The arrival of one transaction's writes in a region.
-    struct Arrival {
+    struct ReplicatedTransaction {
         var began = UInt64.max
         var writes = 0
         var count = 0
@@ -33,7 +33,7 @@ public struct ClusterTransactionSummary: Sendable {
 
     private var tables: [String: NodeAPI.Transactions.Table] = [:]
     private var held: [Report.Held] = []
-    private var arrivals: [Route: [String: Arrival]] = [:]
+    private var arrivals: [Route: [String: ReplicatedTransaction]] = [:]
     /// By region, the time since which responding nodes saw all arrivals; nil if a node does not
     /// respond.
     private var completeSince: [String: UInt64?] = [:]
@@ -48,7 +48,7 @@ public struct ClusterTransactionSummary: Sendable {
     /// - Parameters:
     ///   - backlogs: the unreplicated changes.
     ///   - countedAt: the time as of which the backlogs are known, in monotonic nanoseconds.
-    public init(_ backlogs: [LagReport.Route: Backlog], countedAt: UInt64) {
+    public init(_ backlogs: [LagReport.TableRegionPair: ReplicationBacklog], countedAt: UInt64) {
         var arrived: [Route: UInt64] = [:]
         for (route, backlog) in backlogs {
             let pair = Route(source: route.source, destination: route.destination)
@@ -93,7 +93,7 @@ public struct ClusterTransactionSummary: Sendable {
         }
         for entry in response.arrivals where entry.writes > 1 {
             let pair = Route(source: entry.source, destination: region)
-            var arrival = self.arrivals[pair]?[entry.id] ?? Arrival()
+            var arrival = self.arrivals[pair]?[entry.id] ?? ReplicatedTransaction()
             arrival.began = min(arrival.began, entry.beganNs)
             arrival.writes = entry.writes
             arrival.count += entry.count
@@ -110,13 +110,13 @@ public struct ClusterTransactionSummary: Sendable {
         var report = Report()
         report.tables = self.tables.values.sorted { $0.table < $1.table }
         report.held = self.held.sorted { ($0.region, $0.partition) < ($1.region, $1.partition) }
-        report.ways = self.arrivals.sorted { $0.key < $1.key }.map(self.summary)
+        report.ways = self.arrivals.sorted { $0.key < $1.key }.map(self.summarizeRoute)
         (report.forgotten, report.countedSinceNs) = (self.hasForgotten, self.countedSince)
         report.silent = self.completeSince.filter { $0.value == nil }.map(\.key).sorted()
         return report
     }
 
-    private func summary(_ pair: Route, _ arrivals: [String: Arrival]) -> Report.Way {
+    private func summarizeRoute(_ pair: Route, arrivals: [String: ReplicatedTransaction]) -> Report.Way {
         let complete = self.completeSince[pair.destination] ?? nil
         var spans: [UInt64] = []
         var reads = 0
@@ -151,12 +151,12 @@ public struct ClusterTransactionSummary: Sendable {
 }
 
 extension Telemetry {
-    public func transactions() async -> SupervisorAPI.Transactions {
-        let responses = await self.processes.poll(NodeAPI.transactions)
+    public func reportTransactions() async -> SupervisorAPI.Transactions {
+        let responses = await self.processes.pollNodes(NodeAPI.transactions)
         let countedAt = self.cluster.loop.now
-        await self.changes.poll()
+        await self.replication.poll()
         var summary = ClusterTransactionSummary(
-            self.changes.summary.backlogs(now: self.cluster.loop.now),
+            self.replication.summary.backlogs(now: self.cluster.loop.now),
             countedAt: countedAt
         )
         for (node, response) in zip(self.processes.nodes, responses) {

@@ -22,7 +22,7 @@ public struct ClusterTriggerSummary {
         var partitionsRead: Int { self.readers.values.count(where: \.isCurrent) }
 
         /// Sums a counter; nil without readers, as for a disabled trigger.
-        public func sum(_ count: (NodeAPI.TriggerReader) -> UInt64) -> UInt64? {
+        public func sumOverPartitions(_ count: (NodeAPI.TriggerReader) -> UInt64) -> UInt64? {
             self.readers.isEmpty ? nil : self.readers.values.reduce(0) { $0 + count($1) }
         }
 
@@ -35,7 +35,7 @@ public struct ClusterTriggerSummary {
                 .lastError
         }
 
-        fileprivate func message(command: String?) -> SupervisorAPI.Trigger {
+        fileprivate func makeReport(command: String?) -> SupervisorAPI.Trigger {
             let (own, readers) = (self.definition, self.readers.values)
             var entry = SupervisorAPI.Trigger()
             (entry.id, entry.region, entry.table) = (own.id, self.region, own.table)
@@ -47,9 +47,9 @@ public struct ClusterTriggerSummary {
             entry.callingNs = readers.compactMap(\.callingNs).max()
             entry.behind = readers.contains(where: \.isBehind)
             entry.missed = readers.contains(where: \.hasMissed)
-            entry.waiting = self.sum { UInt64(clamping: $0.waiting) }
-            (entry.taken, entry.abandoned) = (self.sum(\.taken), self.sum(\.abandoned))
-            (entry.skipped, entry.failedCalls) = (self.sum(\.skipped), self.sum(\.failedCalls))
+            entry.waiting = self.sumOverPartitions { UInt64(clamping: $0.waiting) }
+            (entry.taken, entry.abandoned) = (self.sumOverPartitions(\.taken), self.sumOverPartitions(\.abandoned))
+            (entry.skipped, entry.failedCalls) = (self.sumOverPartitions(\.skipped), self.sumOverPartitions(\.failedCalls))
             (entry.lastError, entry.warnings) = (self.lastError, own.warnings)
             entry.reportError = readers.compactMap(\.reportError).min()
             return entry
@@ -85,8 +85,8 @@ public struct ClusterTriggerSummary {
 }
 
 extension Telemetry {
-    public func triggers() async -> SupervisorAPI.Triggers {
-        let responses = await self.processes.poll(NodeAPI.triggers)
+    public func reportTriggers() async -> SupervisorAPI.Triggers {
+        let responses = await self.processes.pollNodes(NodeAPI.triggers)
         var (summary, report) = (ClusterTriggerSummary(), SupervisorAPI.Triggers())
         let responders = zip(self.processes.nodes, responses).compactMap { node, response in
             response.map { (region: node.region, response: $0, version: $0.catalogVersion) }
@@ -104,13 +104,13 @@ extension Telemetry {
             }
         }
         // An unresponsive region keeps the triggers that it last reported.
-        let silent = self.silentRegions(responses)
-        for account in self.changes.summary.regionStates where silent.contains(account.name) {
-            summary.add(definitions: account.triggers, of: account.name)
+        let silent = self.unresponsiveRegions(in: responses)
+        for region in self.replication.summary.regionStates where silent.contains(region.name) {
+            summary.add(definitions: region.triggers, of: region.name)
         }
-        let functions = FunctionFolder(self.cluster.directory)
+        let functions = TriggerFunctionStore(self.cluster.directory)
         report.triggers = summary.sorted.map {
-            $0.message(command: functions.definition(of: $0.definition.function)?.text)
+            $0.makeReport(command: functions.definition(of: $0.definition.function)?.text)
         }
         report.calls.sort { $0.atNs < $1.atNs }
         return report

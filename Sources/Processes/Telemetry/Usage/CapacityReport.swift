@@ -9,7 +9,7 @@ import Throttling
 public struct CapacityReport {
     public typealias Capacity = SupervisorAPI.Capacity
 
-    public let summary: UsageLog.Slice
+    public let summary: UsageLog.TimeBucket
     /// Nil if throttling is off.
     public let scale: CapacityScale?
 
@@ -24,10 +24,10 @@ public struct CapacityReport {
         scale: CapacityScale?
     ) async throws(APIError) -> Capacity {
         await usage.collect()
-        let (table, now) = (request.table, TimeText.now)
+        let (table, now) = (request.table, LocalTimeFormat.now)
         let seconds = min(request.last ?? 60, 1 << 20)
-        let summary = usage.log.summary(last: seconds * 1_000_000_000, now: now)
-        let listed = regions.flatMap { usage.resources(in: $0) ?? [] }.map(\.subject)
+        let summary = usage.log.summarize(last: seconds * 1_000_000_000, now: now)
+        let listed = regions.flatMap { usage.tablesAndIndexes(in: $0) ?? [] }.map(\.subject)
         let subjects = Set(listed).union(summary.entries.keys)
             .filter { regions.contains($0.region) && (table == nil || $0.table == table) }
         let silent = regions.filter { !usage.respondingRegions.contains($0) }
@@ -40,22 +40,22 @@ public struct CapacityReport {
             )
         }
         let report = CapacityReport(summary: summary, scale: scale)
-        let tables = subjects.sorted().map { report.table($0, usage.resource($0)) }
+        let tables = subjects.sorted().map { report.makeTableReport(for: $0, resource: usage.capacitySettings(of: $0)) }
         return Capacity {
             ($0.capacity, $0.sinceNs, $0.nowNs) = (scale?.text ?? "off", summary.start, now)
-            ($0.silentNodes, $0.endedNodes) = (usage.silent, summary.lost.sorted())
+            ($0.silentNodes, $0.endedNodes) = (usage.unresponsiveNodes, summary.lost.sorted())
             ($0.silentRegions, $0.tables) = (silent, tables)
         }
     }
 
     /// Reports one table or index; `resource` is nil if it was deleted.
-    private func table(_ subject: UsageSubject, _ resource: CapacityResource?) -> Capacity.Table {
+    private func makeTableReport(for subject: TableOrIndexID, resource: TableOrIndexCapacity?) -> Capacity.Table {
         let entry = self.summary.entries[subject] ?? UsageLog.Entry()
         var table = Capacity.Table()
         (table.table, table.index, table.region) = (subject.table, subject.index, subject.region)
         table.billingMode = resource.map { $0.isOnDemand ? "PAY_PER_REQUEST" : "PROVISIONED" }
-        table.reads = self.usageReport(.read, entry, resource)
-        table.writes = self.usageReport(.write, entry, resource)
+        table.reads = self.makeUsageReport(for: .read, entry: entry, resource: resource)
+        table.writes = self.makeUsageReport(for: .write, entry: entry, resource: resource)
         table.writes.replicatedUnits = Double(entry.replicated) / 2
         table.partitions = entry.partitions.sorted { $0.key < $1.key }.map { location, part in
             Capacity.Partition {
@@ -64,21 +64,21 @@ public struct CapacityReport {
                 ($0.readsRefused, $0.writesRefused) = (part.throttledCount(.read), part.throttledCount(.write))
             }
         }
-        table.hottestKeys = self.hottest(.accessedKeys, subject)
-        table.hottestItems = self.hottest(.accessedItems, subject)
-        table.refusedKeys = self.hottest(.throttledKeys, subject)
-        table.refusedItems = self.hottest(.throttledItems, subject)
-        let throttledKeys = self.keys(.throttledKeys, subject)
+        table.hottestKeys = self.hottestKeys(by: .accessedKeys, of: subject)
+        table.hottestItems = self.hottestKeys(by: .accessedItems, of: subject)
+        table.refusedKeys = self.hottestKeys(by: .throttledKeys, of: subject)
+        table.refusedItems = self.hottestKeys(by: .throttledItems, of: subject)
+        let throttledKeys = self.keyRanking(by: .throttledKeys, of: subject)
         table.remedies = ThrottleReason.all.filter { entry.total.throttles[$0] != nil }.map {
-            ThrottleAdvice(subject: subject, reason: $0).text(entry.total, throttledKeys)
+            ThrottleAdvice(subject: subject, reason: $0).formatAdvice(for: entry.total, throttledKeys: throttledKeys)
         }
         return table
     }
 
-    private func usageReport(_ use: CapacityUse, _ entry: UsageLog.Entry, _ resource: CapacityResource?)
+    private func makeUsageReport(for use: CapacityKind, entry: UsageLog.Entry, resource: TableOrIndexCapacity?)
         -> Capacity.Use
     {
-        let allowance = resource?.allowance(use)
+        let allowance = resource?.capacityLimit(for: use)
         let millionths = UInt64((self.scale ?? .real).millionths)
         let limit = { (allowance: CapacityLimit) in Double(allowance.unitsPerSecond * millionths) / 1e6
         }
@@ -88,7 +88,7 @@ public struct CapacityReport {
             $0.limitPerSecond = allowance.map(limit)
             // An on-demand limit doubles with its peaks, which the supervisor does not know.
             $0.limitMayHaveGrown = allowance?.cause == .keyRange
-            $0.partitionLimitPerSecond = limit(.keyRange(use))
+            $0.partitionLimitPerSecond = limit(.perPartition(use))
             $0.refused = entry.total.throttledCount(use)
             for (reason, count) in entry.total.throttles where reason.use == use {
                 $0.refusedFor[reason.cause.name] = count
@@ -96,17 +96,17 @@ public struct CapacityReport {
         }
     }
 
-    private func keys(_ rule: HotKeys.Rule, _ subject: UsageSubject) -> HotKeys {
-        self.summary.keys[UsageRound.Ranking(subject: subject, rule: rule)] ?? HotKeys()
+    private func keyRanking(by rule: HotKeys.RankingKind, of subject: TableOrIndexID) -> HotKeys {
+        self.summary.keys[UsagePollResult.HotKeyRankingID(subject: subject, rule: rule)] ?? HotKeys()
     }
 
-    private func hottest(_ rule: HotKeys.Rule, _ subject: UsageSubject) -> [Capacity.Key] {
+    private func hottestKeys(by rule: HotKeys.RankingKind, of subject: TableOrIndexID) -> [Capacity.Key] {
         let amount = { (count: UInt64) in Double(count) / (rule.countsAccesses ? 2 : 1) }
-        return self.keys(rule, subject).hottest.prefix(Self.keysMax).map { key in
+        return self.keyRanking(by: rule, of: subject).hottest.prefix(Self.keysMax).map { key in
             Capacity.Key {
                 ($0.key, $0.partition) = (key.text, key.partition)
                 ($0.reads, $0.writes) = (amount(key.reads), amount(key.writes))
-                ($0.weight, $0.error) = (amount(key.least), amount(key.error))
+                ($0.weight, $0.error) = (amount(key.minWeight), amount(key.error))
             }
         }
     }

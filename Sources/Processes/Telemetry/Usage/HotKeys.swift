@@ -7,7 +7,7 @@ public import Primitives
 /// least its observed weight, and at most that plus the bounds of the lists that omit it.
 public struct HotKeys: Equatable, Sendable {
     /// The kinds of ranking, with their Contributor Insights codes.
-    public enum Rule: String, Sendable {
+    public enum RankingKind: String, Sendable {
         case accessedKeys = "PKC"
         case accessedItems = "SKC"
         case throttledKeys = "PKT"
@@ -25,15 +25,15 @@ public struct HotKeys: Equatable, Sendable {
         public fileprivate(set) var reads: UInt64 = 0
         public fileprivate(set) var writes: UInt64 = 0
         /// A lower bound on the key's weight; for accesses, a write counts as three reads.
-        public fileprivate(set) var least: UInt64 = 0
-        /// The most by which the true weight can exceed ``least``.
+        public fileprivate(set) var minWeight: UInt64 = 0
+        /// The most by which the true weight can exceed ``minWeight``.
         public fileprivate(set) var error: UInt64 = 0
 
         fileprivate mutating func merge(_ other: Key) {
             self.partition = other.partition ?? self.partition
             self.reads &+= other.reads
             self.writes &+= other.writes
-            self.least &+= other.least
+            self.minWeight &+= other.minWeight
             self.error &+= other.error
         }
     }
@@ -49,7 +49,7 @@ public struct HotKeys: Equatable, Sendable {
     public init() {}
 
     /// Converts a node's ranking.
-    public init(_ list: NodeAPI.Usage.Ranking, _ rule: Rule) {
+    public init(_ list: NodeAPI.Usage.Ranking, _ rule: RankingKind) {
         self.total = list.total
         self.othersMax = list.othersMax
         self.keyCount = list.keyCount
@@ -61,7 +61,7 @@ public struct HotKeys: Equatable, Sendable {
                     partition: entry.partition,
                     reads: reads,
                     writes: writes,
-                    least: reads &+ writes &* (rule.countsAccesses ? 3 : 1),
+                    minWeight: reads &+ writes &* (rule.countsAccesses ? 3 : 1),
                     error: entry.error ?? 0
                 )
             )
@@ -74,7 +74,7 @@ public struct HotKeys: Equatable, Sendable {
 
     /// The keys, in descending order of their lower bounds.
     public var hottest: [Key] {
-        self.keys.values.sorted { ($1.least, $0.text) < ($0.least, $1.text) }
+        self.keys.values.sorted { ($1.minWeight, $0.text) < ($0.minWeight, $1.text) }
     }
 
     /// Merges the keys of another node or a later period.
@@ -97,7 +97,7 @@ public struct HotKeys: Equatable, Sendable {
     public mutating func trim(to count: Int) {
         guard self.keys.count > count else { return }
         for key in self.hottest.dropFirst(count) {
-            self.othersMax = max(self.othersMax, key.least &+ key.error)
+            self.othersMax = max(self.othersMax, key.minWeight &+ key.error)
             self.keys[key.text] = nil
         }
     }
@@ -107,28 +107,28 @@ extension HotKeys {
     /// Appends a compact, lossless encoding.
     public func encode(into writer: inout ByteWriter) {
         for number in [self.total, self.othersMax, self.keyCount, UInt64(self.keys.count)] {
-            writer.varint(number)
+            writer.writeVarint(number)
         }
         for key in self.keys.values {
-            writer.string(key.text)
-            writer.bool(key.partition != nil)
+            writer.writeString(key.text)
+            writer.writeBool(key.partition != nil)
             if let partition = key.partition {
-                writer.varint(UInt64(truncatingIfNeeded: partition))
+                writer.writeVarint(UInt64(truncatingIfNeeded: partition))
             }
-            for number in [key.reads, key.writes, key.least, key.error] { writer.varint(number) }
+            for number in [key.reads, key.writes, key.minWeight, key.error] { writer.writeVarint(number) }
         }
     }
 
     /// Reads the result of ``encode(into:)``.
     public init(decoding reader: inout ByteReader) throws(DecodingError) {
-        self.total = try reader.varint()
-        self.othersMax = try reader.varint()
-        self.keyCount = try reader.varint()
-        for _ in 0..<(try reader.count()) {
-            var key = Key(text: try reader.string())
-            if try reader.bool() { key.partition = Int(truncatingIfNeeded: try reader.varint()) }
-            (key.reads, key.writes) = (try reader.varint(), try reader.varint())
-            (key.least, key.error) = (try reader.varint(), try reader.varint())
+        self.total = try reader.readVarint()
+        self.othersMax = try reader.readVarint()
+        self.keyCount = try reader.readVarint()
+        for _ in 0..<(try reader.readCount()) {
+            var key = Key(text: try reader.readString())
+            if try reader.readBool() { key.partition = Int(truncatingIfNeeded: try reader.readVarint()) }
+            (key.reads, key.writes) = (try reader.readVarint(), try reader.readVarint())
+            (key.minWeight, key.error) = (try reader.readVarint(), try reader.readVarint())
             self.keys[key.text] = key
         }
     }

@@ -15,15 +15,15 @@ import Topology
 public struct PrometheusScrape {
     /// The same status that `atoll status` shows.
     public let status: ClusterStatus
-    public let backlogs: [LagReport.Route: Backlog]
+    public let backlogs: [LagReport.TableRegionPair: ReplicationBacklog]
     public let totals: UsageTotals
-    public let resources: [CapacityResource]
+    public let resources: [TableOrIndexCapacity]
     /// Nodes whose counts are missing.
     public let silent: [String]
     public let scale: CapacityScale?
     public let caches: [DaxCacheMonitor.Observation]
 
-    private typealias Subjects = [(subject: UsageSubject, counts: UsageCounts)]
+    private typealias UsageByResource = [(subject: TableOrIndexID, counts: UsageCounts)]
 
     /// The current regions; removed ones are not reported.
     private var regions: [String] { self.status.regions.map(\.name) }
@@ -34,48 +34,48 @@ public struct PrometheusScrape {
             .filter { regions.contains($0.region) }.sorted()
             .map { (subject: $0, counts: self.totals.counts[$0] ?? UsageCounts()) }
         var page = PrometheusWriter()
-        self.writeNodes(&page)
-        self.writeHosts(&page)
-        self.writeCluster(&page)
-        self.writeCapacity(subjects, &page)
-        self.writeRequests(subjects, &page)
-        self.writeReplication(subjects, &page)
-        CacheMetrics(reports: self.status.dax ?? [], observations: self.caches).write(&page)
+        self.writeNodeMetrics(to: &page)
+        self.writeHostMetrics(to: &page)
+        self.writeClusterMetrics(to: &page)
+        self.writeCapacityMetrics(of: subjects, to: &page)
+        self.writeRequestMetrics(of: subjects, to: &page)
+        self.writeReplicationMetrics(of: subjects, to: &page)
+        CacheMetrics(reports: self.status.dax ?? [], observations: self.caches).writeMetrics(to: &page)
         return page.text
     }
 
-    private func writeNodes(_ page: inout PrometheusWriter) {
+    private func writeNodeMetrics(to page: inout PrometheusWriter) {
         let nodes = self.status.regions.flatMap { region in
             region.nodes.map { node -> (labels: PrometheusWriter.Labels, node: ClusterStatus.Node) in
                 ([("region", region.name), ("zone", node.zone), ("node", node.name)], node)
             }
         }
-        func writePerNode(
+        func writePerNodeMetric(
             _ name: String,
             _ kind: PrometheusWriter.Kind,
             _ help: String,
             _ value: (ClusterStatus.Node) -> JSONValue?
         ) {
             page.beginMetric(name, kind: kind, help: help)
-            for (labels, node) in nodes { page.sample(labels, value(node)) }
+            for (labels, node) in nodes { page.writeSample(labels, value: value(node)) }
         }
-        writePerNode("node_ready", .gauge, "1 if the node's state in atoll status is ready.") {
+        writePerNodeMetric("node_ready", .gauge, "1 if the node's state in atoll status is ready.") {
             $0.state == "ready" ? 1 : 0
         }
-        writePerNode(
+        writePerNodeMetric(
             "node_uncounted",
             .gauge,
             "1 if the node is running but does not report its usage counters."
         ) {
             self.silent.contains($0.name) ? 1 : 0
         }
-        writePerNode("node_resident_bytes", .gauge, "Resident memory of the node, in bytes.") {
+        writePerNodeMetric("node_resident_bytes", .gauge, "Resident memory of the node, in bytes.") {
             $0.report.map { .integer($0.residentBytes) }
         }
-        writePerNode("node_cpu_seconds_total", .counter, "CPU time used by the node, in seconds.") {
+        writePerNodeMetric("node_cpu_seconds_total", .counter, "CPU time used by the node, in seconds.") {
             $0.report.map { .decimal($0.cpuMicroseconds, places: 6) }
         }
-        writePerNode(
+        writePerNodeMetric(
             "node_groups_led",
             .gauge,
             "Raft groups (partitions and catalogs) that the node leads."
@@ -84,28 +84,28 @@ public struct PrometheusScrape {
         }
     }
 
-    private func writeHosts(_ page: inout PrometheusWriter) {
+    private func writeHostMetrics(to page: inout PrometheusWriter) {
         guard let hosts = self.status.hosts, !hosts.isEmpty else { return }
-        func writeSeconds(_ name: String, places: Int, _ help: String, _ value: (HostStatus) -> Int64?) {
+        func writeSecondsGauge(_ name: String, places: Int, _ help: String, _ value: (HostStatus) -> Int64?) {
             page.beginMetric("host_\(name)_seconds", kind: .gauge, help: help)
             for host in hosts {
                 guard let value = value(host) else { continue }
                 let digits = JSONValue.decimal(value.magnitude, places: places).numberText
-                page.sample(
+                page.writeSample(
                     [("host", host.host)],
-                    digits.map { .number(value < 0 ? "-" + $0 : $0) }
+                    value: digits.map { .number(value < 0 ? "-" + $0 : $0) }
                 )
             }
         }
-        writeSeconds(
+        writeSecondsGauge(
             "clock_offset",
             places: 9,
             "Wall-clock offset of the host from the supervisor, in seconds."
         ) { $0.clockOffsetNs }
-        writeSeconds("clock_error", places: 9, "Error bound of the clock offset, in seconds.") {
+        writeSecondsGauge("clock_error", places: 9, "Error bound of the clock offset, in seconds.") {
             $0.clockErrorNs.flatMap { Int64(exactly: $0) }
         }
-        writeSeconds(
+        writeSecondsGauge(
             "round_trip",
             places: 6,
             "Round-trip time from the supervisor to the host, in seconds."
@@ -113,15 +113,15 @@ public struct PrometheusScrape {
         page.beginMetric("agent_heard", kind: .gauge, help: "1 if the node's agent responds and accepts commands.")
         for host in hosts {
             for agent in host.agents {
-                page.sample(
+                page.writeSample(
                     [("host", host.host), ("node", agent.node)],
-                    agent.trouble == nil ? 1 : 0
+                    value: agent.trouble == nil ? 1 : 0
                 )
             }
         }
     }
 
-    private func writeCluster(_ page: inout PrometheusWriter) {
+    private func writeClusterMetrics(to page: inout PrometheusWriter) {
         let outages = self.status.regions.map { (region: $0.name, text: $0.outage) }
         page.beginMetric(
             "region_outage",
@@ -130,7 +130,7 @@ public struct PrometheusScrape {
         )
         for (region, text) in outages {
             let isOut = text != nil && text != DegradedEndpointText.failsSome
-            page.sample([("region", region)], isOut ? 1 : 0)
+            page.writeSample([("region", region)], value: isOut ? 1 : 0)
         }
         page.beginMetric(
             "region_partial_outage",
@@ -138,36 +138,36 @@ public struct PrometheusScrape {
             help: "1 if a fault makes the region's endpoint fail some requests."
         )
         for (region, text) in outages {
-            page.sample([("region", region)], text == DegradedEndpointText.failsSome ? 1 : 0)
+            page.writeSample([("region", region)], value: text == DegradedEndpointText.failsSome ? 1 : 0)
         }
         let faults = self.status.faults
         page.beginMetric("faults", kind: .gauge, help: "Number of active faults.")
-        page.sample([], .integer(faults.count))
+        page.writeSample([], value: .integer(faults.count))
         page.beginMetric("fault_info", kind: .gauge, help: "One series per active fault; always 1.")
         for fault in faults {
-            page.sample([("id", fault.id), ("kind", fault.kind), ("title", fault.title)], 1)
+            page.writeSample([("id", fault.id), ("kind", fault.kind), ("title", fault.title)], value: 1)
         }
     }
 
-    private func writeCapacity(_ subjects: Subjects, _ page: inout PrometheusWriter) {
+    private func writeCapacityMetrics(of subjects: UsageByResource, to page: inout PrometheusWriter) {
         let millionths = UInt64((self.scale ?? .real).millionths)
         page.beginMetric(
             "capacity_scale",
             kind: .gauge,
             help: "Factor applied to DynamoDB's capacity limits; 0 if throttling is off."
         )
-        page.sample([], self.scale == nil ? 0 : .decimal(millionths, places: 6))
+        page.writeSample([], value: self.scale == nil ? 0 : .decimal(millionths, places: 6))
         page.beginMetric(
             "capacity_limit_units",
             kind: .gauge,
             help: "Scaled limit in capacity units per second; for on-demand tables, the initial limit."
         )
         for resource in self.resources {
-            for use in CapacityUse.allCases {
+            for use in CapacityKind.allCases {
                 let mode = resource.isOnDemand ? "on_demand" : "provisioned"
-                page.sample(
+                page.writeSample(
                     resource.subject.labels + [("use", "\(use)"), ("mode", mode)],
-                    .decimal(resource.allowance(use).unitsPerSecond * millionths, places: 6)
+                    value: .decimal(resource.capacityLimit(for: use).unitsPerSecond * millionths, places: 6)
                 )
             }
         }
@@ -179,13 +179,13 @@ public struct PrometheusScrape {
             ]
             for (use, source, tally) in tallies {
                 let labels = subject.labels + [("use", use), ("source", source)]
-                page.sample(labels, .units(half: tally.sum))
+                page.writeSample(labels, value: .capacityUnits(halfUnits: tally.sum))
             }
         }
         page.beginMetric("throttle_events_total", kind: .counter, help: "Throttled reads and writes.")
         for (subject, counts) in subjects {
             for reason in ThrottleReason.all {
-                page.sample(
+                page.writeSample(
                     subject.labels + [("use", "\(reason.use)"), ("cause", reason.cause.name)],
                     count: counts.throttles[reason] ?? 0
                 )
@@ -193,7 +193,7 @@ public struct PrometheusScrape {
         }
     }
 
-    private func writeRequests(_ subjects: Subjects, _ page: inout PrometheusWriter) {
+    private func writeRequestMetrics(of subjects: UsageByResource, to page: inout PrometheusWriter) {
         let tables = subjects.filter { $0.subject.index == nil }
         let rows = tables.flatMap { subject, counts in
             counts.operations.sorted { $0.key < $1.key }.map {
@@ -208,34 +208,34 @@ public struct PrometheusScrape {
                 ("system_error", counts.systemErrors),
             ]
             for (name, count) in outcomes {
-                page.sample(labels + [("outcome", name)], count: count)
+                page.writeSample(labels + [("outcome", name)], count: count)
             }
         }
         page.beginMetric(
             "request_duration_seconds",
-            kind: .histogram,
+            kind: .writeHistogram,
             help: "Latency of successful requests, measured in the node, in seconds."
         )
-        for (labels, counts) in rows { page.histogram(labels, counts.latencies) }
+        for (labels, counts) in rows { page.writeHistogram(labels, durations: counts.latencies) }
         page.beginMetric("user_errors_total", kind: .counter, help: "Requests rejected because of a client error.")
         for region in self.regions {
-            page.sample([("region", region)], count: self.totals.userErrors[region] ?? 0)
+            page.writeSample([("region", region)], count: self.totals.userErrors[region] ?? 0)
         }
         page.beginMetric("expired_items_total", kind: .counter, help: "Items deleted by Time to Live (TTL).")
-        for (subject, counts) in tables { page.sample(subject.labels, count: counts.expired) }
+        for (subject, counts) in tables { page.writeSample(subject.labels, count: counts.expired) }
         page.beginMetric("stream_records_total", kind: .counter, help: "Stream records returned by GetRecords.")
-        for (subject, counts) in tables { page.sample(subject.labels, count: counts.records.sum) }
+        for (subject, counts) in tables { page.writeSample(subject.labels, count: counts.records.sum) }
     }
 
-    private func writeReplication(_ subjects: Subjects, _ page: inout PrometheusWriter) {
-        var arrivals: [LagReport.Route: (lags: Durations, bytes: UInt64)] = self.backlogs.mapValues
+    private func writeReplicationMetrics(of subjects: UsageByResource, to page: inout PrometheusWriter) {
+        var arrivals: [LagReport.TableRegionPair: (lags: DurationStats, bytes: UInt64)] = self.backlogs.mapValues
         {
-            _ in (Durations(), 0)
+            _ in (DurationStats(), 0)
         }
         let regions = self.regions
         for (subject, counts) in subjects {
             for (source, lags) in counts.lags where regions.contains(source) {
-                let route = LagReport.Route(
+                let route = LagReport.TableRegionPair(
                     table: subject.table,
                     source: source,
                     destination: subject.region
@@ -246,16 +246,16 @@ public struct PrometheusScrape {
         let routes = arrivals.sorted { $0.key < $1.key }
         page.beginMetric(
             "replication_lag_seconds",
-            kind: .histogram,
+            kind: .writeHistogram,
             help: "Replication lag of changes received from another region, in seconds."
         )
-        for (route, arrived) in routes { page.histogram(route.labels, arrived.lags) }
+        for (route, arrived) in routes { page.writeHistogram(route.labels, durations: arrived.lags) }
         page.beginMetric(
             "replication_bytes_total",
             kind: .counter,
             help: "Bytes of changes received from another region."
         )
-        for (route, arrived) in routes { page.sample(route.labels, count: arrived.bytes) }
+        for (route, arrived) in routes { page.writeSample(route.labels, count: arrived.bytes) }
         let backlogs = self.backlogs.sorted { $0.key < $1.key }
         page.beginMetric(
             "replication_backlog_changes",
@@ -265,7 +265,7 @@ public struct PrometheusScrape {
         for (route, backlog) in backlogs {
             // A source that was caught up when it went silent may have any backlog by now.
             let least = backlog.changes == .atLeast(0) ? nil : backlog.changes.lowerBound
-            page.sample(route.labels, least.map { .integer($0) })
+            page.writeSample(route.labels, value: least.map { .integer($0) })
         }
         page.beginMetric(
             "replication_backlog_age_seconds",
@@ -274,19 +274,19 @@ public struct PrometheusScrape {
         )
         for (route, backlog) in backlogs {
             let age = backlog.age.upperBound ?? backlog.age.lowerBound
-            page.sample(route.labels, age.map { .decimal($0, places: 6) })
+            page.writeSample(route.labels, value: age.map { .decimal($0, places: 6) })
         }
     }
 }
 
-extension UsageSubject {
+extension TableOrIndexID {
     fileprivate var labels: PrometheusWriter.Labels {
         [("region", self.region), ("table", self.table)]
             + (self.index.map { [("index", $0)] } ?? [])
     }
 }
 
-extension LagReport.Route {
+extension LagReport.TableRegionPair {
     fileprivate var labels: PrometheusWriter.Labels {
         [("table", self.table), ("source", self.source), ("destination", self.destination)]
     }
@@ -294,13 +294,13 @@ extension LagReport.Route {
 
 extension Telemetry {
     /// Combines the status with the latest counters, for Prometheus.
-    public func scrape(status: ClusterStatus) -> PrometheusScrape {
+    public func makePrometheusScrape(status: ClusterStatus) -> PrometheusScrape {
         PrometheusScrape(
             status: status,
-            backlogs: self.changes.summary.backlogs(now: self.cluster.loop.now),
+            backlogs: self.replication.summary.backlogs(now: self.cluster.loop.now),
             totals: self.usage.totals,
-            resources: self.cluster.regionNames.flatMap { self.usage.resources(in: $0) ?? [] },
-            silent: self.usage.silent,
+            resources: self.cluster.regionNames.flatMap { self.usage.tablesAndIndexes(in: $0) ?? [] },
+            silent: self.usage.unresponsiveNodes,
             scale: self.cluster.topology.tables.capacity,
             caches: self.caches.latest
         )

@@ -3,7 +3,7 @@ import JSON
 
 /// Metrics in the text format of Prometheus.
 struct PrometheusWriter {
-    enum Kind: String { case counter, gauge, histogram }
+    enum Kind: String { case counter, gauge, writeHistogram = "histogram" }
 
     typealias Labels = [(name: String, value: String)]
 
@@ -23,35 +23,35 @@ struct PrometheusWriter {
     }
 
     /// Writes a sample, or nothing if the value is not a number and therefore unknown.
-    mutating func sample(_ labels: Labels, _ value: JSONValue?, suffix: String = "") {
+    mutating func writeSample(_ labels: Labels, value: JSONValue?, suffix: String = "") {
         guard let number = value?.numberText else { return }
-        let pairs = labels.map { "\($0.name)=\"\(Self.escaped($0.value))\"" }
+        let pairs = labels.map { "\($0.name)=\"\(Self.escapeLabelValue($0.value))\"" }
         let list = pairs.isEmpty ? "" : "{\(pairs.joined(separator: ","))}"
         self.text += "\(self.name)\(suffix)\(list) \(number)\n"
     }
 
-    mutating func sample(_ labels: Labels, count: UInt64, suffix: String = "") {
-        self.sample(labels, .integer(count), suffix: suffix)
+    mutating func writeSample(_ labels: Labels, count: UInt64, suffix: String = "") {
+        self.writeSample(labels, value: .integer(count), suffix: suffix)
     }
 
     /// Writes a histogram in seconds; a value within 1% of a bound may fall into the adjacent
     /// bucket.
-    mutating func histogram(_ labels: Labels, _ durations: Durations) {
-        var rest = durations.histogram.filled[...]
+    mutating func writeHistogram(_ labels: Labels, durations: DurationStats) {
+        var rest = durations.histogram.nonEmptyBuckets[...]
         var below: UInt64 = 0
         for bound in Self.bounds {
             while let first = rest.first, first.value <= bound * 1_000 {
                 below += rest.removeFirst().count
             }
             let seconds = JSONValue.decimal(bound, places: 6).numberText ?? ""
-            self.sample(labels + [("le", seconds)], count: below, suffix: "_bucket")
+            self.writeSample(labels + [("le", seconds)], count: below, suffix: "_bucket")
         }
-        self.sample(labels + [("le", "+Inf")], count: durations.tally.count, suffix: "_bucket")
-        self.sample(labels, .decimal(durations.tally.sum, places: 9), suffix: "_sum")
-        self.sample(labels, count: durations.tally.count, suffix: "_count")
+        self.writeSample(labels + [("le", "+Inf")], count: durations.tally.count, suffix: "_bucket")
+        self.writeSample(labels, value: .decimal(durations.tally.sum, places: 9), suffix: "_sum")
+        self.writeSample(labels, count: durations.tally.count, suffix: "_count")
     }
 
-    private static func escaped(_ text: String) -> String {
+    private static func escapeLabelValue(_ text: String) -> String {
         guard text.utf8.contains(where: { [0x22, 0x5C, 0x0A].contains($0) }) else { return text }
         return text.unicodeScalars.map {
             ["\"": "\\\"", "\\": "\\\\", "\n": "\\n"][$0] ?? String($0)

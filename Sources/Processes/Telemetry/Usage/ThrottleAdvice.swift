@@ -4,10 +4,10 @@ import UserText
 
 /// Advice for a table or index whose reads or writes were throttled.
 struct ThrottleAdvice {
-    let subject: UsageSubject
+    let subject: TableOrIndexID
     let reason: ThrottleReason
 
-    func text(_ consumption: Consumption, _ throttledKeys: HotKeys) -> String {
+    func formatAdvice(for consumption: CapacityConsumption, throttledKeys: HotKeys) -> String {
         let use = self.reason.use
         let update =
             "aws dynamodb update-table --region \(self.subject.region) "

@@ -20,10 +20,10 @@ public final class UsageCollector {
         var hasEnded = false
     }
 
-    private struct Listing {
+    private struct RegionTableList {
         var catalogVersion: UInt64
-        var resources: [CapacityResource]
-        var positions: [UsageSubject: Int]
+        var resources: [TableOrIndexCapacity]
+        var positions: [TableOrIndexID: Int]
         /// The earliest time of the next background refresh; longer lists are refreshed less often.
         var nextRefreshAt: UInt64
     }
@@ -38,7 +38,7 @@ public final class UsageCollector {
     public private(set) var log: UsageLog
     public private(set) var totals = UsageTotals()
     /// The nodes that did not respond in the last round.
-    public private(set) var silent: [String] = []
+    public private(set) var unresponsiveNodes: [String] = []
     /// The regions in which some node responded in the last round.
     public private(set) var respondingRegions: Set<String> = []
 
@@ -46,17 +46,17 @@ public final class UsageCollector {
     private let http: HTTPClient
     private let nodes: () -> [NodeProcess]
     private let gatewayPort: UInt16
-    private var gatewayErrors = GatewayErrors()
+    private var gatewayErrors = GatewayErrorTracker()
     private var cursors: [Int: Cursor] = [:]
-    private var listings: [String: Listing] = [:]
-    private var hooks: [@MainLoop (UsageRound) -> Void] = []
+    private var listings: [String: RegionTableList] = [:]
+    private var observers: [@MainLoop (UsagePollResult) -> Void] = []
     private var roundAt: UInt64
     private var nodeResponses = ResponseCache(NodeAPI.usage)
     private var gatewayResponses = ResponseCache(GatewayAPI.usage)
 
     /// The time until the next periodic round.
     static var millisecondsToNextRound: UInt64 {
-        (self.second - (TimeText.now + self.lead) % self.second) / 1_000_000 + 2
+        (self.second - (LocalTimeFormat.now + self.lead) % self.second) / 1_000_000 + 2
     }
 
     /// `nodes` returns all nodes by ID, including removed ones.
@@ -70,21 +70,21 @@ public final class UsageCollector {
         self.loop = loop
         self.http = http
         self.nodes = nodes
-        self.log = UsageLog(since: TimeText.now)
+        self.log = UsageLog(since: LocalTimeFormat.now)
         self.roundAt = loop.now
     }
 
     /// Calls `hook` for every later round.
-    public func observe(_ hook: @escaping @MainLoop (UsageRound) -> Void) {
-        self.hooks.append(hook)
+    public func addObserver(_ hook: @escaping @MainLoop (UsagePollResult) -> Void) {
+        self.observers.append(hook)
     }
 
     /// Returns a region's tables and global indexes, or nil if no node there has listed them yet.
-    public func resources(in region: String) -> [CapacityResource]? {
+    public func tablesAndIndexes(in region: String) -> [TableOrIndexCapacity]? {
         self.listings[region]?.resources
     }
 
-    public func resource(_ subject: UsageSubject) -> CapacityResource? {
+    public func capacitySettings(of subject: TableOrIndexID) -> TableOrIndexCapacity? {
         let listing = self.listings[subject.region]
         return listing?.positions[subject].flatMap { listing?.resources[$0] }
     }
@@ -94,7 +94,7 @@ public final class UsageCollector {
     /// Hot keys are expensive to send and store. Without `withKeys` they accumulate until their
     /// ten-second period ends.
     public func collect(withKeys: Bool = true) async {
-        await self.runRound(withKeys: withKeys, isAwaited: true)
+        await self.pollNodes(withKeys: withKeys, isAwaited: true)
     }
 
     /// Polls every second until the cluster stops.
@@ -102,25 +102,25 @@ public final class UsageCollector {
     /// An idle cluster is polled just as often, because a longer round would average out a burst's
     /// peak.
     public func run(until isOver: @escaping @MainLoop () -> Bool) {
-        MainLoop.start {
+        MainLoop.startTask {
             var keyedPeriod: UInt64 = 0
             while !isOver() {
                 await self.loop.sleep(milliseconds: Self.millisecondsToNextRound)
-                let period = (TimeText.now + Self.lead) / UsageLog.sliceLength
-                await self.runRound(withKeys: period != keyedPeriod, isAwaited: false)
+                let period = (LocalTimeFormat.now + Self.lead) / UsageLog.sliceLength
+                await self.pollNodes(withKeys: period != keyedPeriod, isAwaited: false)
                 keyedPeriod = period
             }
         }
     }
 
-    private func runRound(withKeys: Bool, isAwaited: Bool) async {
+    private func pollNodes(withKeys: Bool, isAwaited: Bool) async {
         let nodes = self.nodes()
         let polled = nodes.filter(\.shouldRespond).map { (node: $0, startedAt: $0.startedAt) }
-        let at = TimeText.now
+        let at = LocalTimeFormat.now
         let results = await self.http.sendAll(
             polled.map { self.usageRequest(for: $0.node, withKeys: withKeys) }
                 + [
-                    GatewayAPI.usage.request(
+                    GatewayAPI.usage.makeRequest(
                         port: self.gatewayPort,
                         timeoutMilliseconds: Self.timeout
                     )
@@ -130,27 +130,27 @@ public final class UsageCollector {
         for (query, result) in zip(polled, results)
         where query.node.startedAt == query.startedAt {
             let node = query.node
-            responses[node.index] = self.nodeResponses.response(result, port: node.port)
+            responses[node.index] = self.nodeResponses.decodeResponse(result, port: node.port)
         }
-        let changed = await self.refreshListings(nodes, responses, isAwaited: isAwaited)
+        let changed = await self.refreshTableLists(nodes: nodes, responses: responses, isAwaited: isAwaited)
 
         // No suspension from here on, so that overlapping rounds are each delivered atomically.
-        var round = UsageRound(at: at, span: self.loop.now - self.roundAt)
+        var round = UsagePollResult(at: at, span: self.loop.now - self.roundAt)
         self.roundAt = self.loop.now
         let regions = Set(nodes.filter { !$0.isGone }.map(\.region))
         let removed = self.listings.keys.filter { !regions.contains($0) }
         for region in removed { self.listings[region] = nil }
-        round.changed = changed.union(removed)
-        for node in nodes { self.merge(responses[node.index], of: node, into: &round) }
+        round.changedRegions = changed.union(removed)
+        for node in nodes { self.mergeResponse(responses[node.index], of: node, into: &round) }
         if let result = results.last,
-            let errors = self.gatewayResponses.response(result, port: self.gatewayPort)
+            let errors = self.gatewayResponses.decodeResponse(result, port: self.gatewayPort)
         {
             self.gatewayErrors.addIncrements(from: errors, to: &round)
         }
-        (self.silent, self.respondingRegions) = (round.silent, round.respondingRegions)
+        (self.unresponsiveNodes, self.respondingRegions) = (round.unresponsiveNodes, round.respondingRegions)
         self.log.add(round)
-        self.totals.add(round) { self.resource($0) != nil }
-        for hook in self.hooks { hook(round) }
+        self.totals.add(round) { self.capacitySettings(of: $0) != nil }
+        for hook in self.observers { hook(round) }
     }
 
     private func usageRequest(for node: NodeProcess, withKeys: Bool) -> HTTPClient.Request {
@@ -158,16 +158,16 @@ public final class UsageCollector {
         let request = NodeAPI.UsageRequest {
             ($0.keys, $0.boot, $0.through) = (withKeys, cursor?.boot, cursor?.through)
         }
-        return NodeAPI.usage.request(request, port: node.port, timeoutMilliseconds: Self.timeout)
+        return NodeAPI.usage.makeRequest(request, port: node.port, timeoutMilliseconds: Self.timeout)
     }
 
-    private func merge(_ response: NodeAPI.Usage?, of node: NodeProcess, into round: inout UsageRound)
+    private func mergeResponse(_ response: NodeAPI.Usage?, of node: NodeProcess, into round: inout UsagePollResult)
     {
         var cursor = self.cursors[node.index]
         var hasLost = false
         defer {
-            if hasLost { round.lost.append(node.name) }
-            if hasLost || round.silent.last == node.name { round.incomplete.insert(node.region) }
+            if hasLost { round.nodesWithLostCounts.append(node.name) }
+            if hasLost || round.unresponsiveNodes.last == node.name { round.incompleteRegions.insert(node.region) }
             self.cursors[node.index] = cursor
         }
         guard let response else {
@@ -179,7 +179,7 @@ public final class UsageCollector {
             // A node that does not listen yet has served no request.
             let hasServed = node.pid != nil && (cursor?.hasEnded == false || node.condition == .ready)
             if hasServed || node.isOutOfReach {
-                round.silent.append(node.name)
+                round.unresponsiveNodes.append(node.name)
             }
             return
         }
@@ -201,9 +201,9 @@ public final class UsageCollector {
 
     /// Fetches the table list of each region whose catalog has changed, from the node with the
     /// newest one.
-    private func refreshListings(
-        _ nodes: [NodeProcess],
-        _ responses: [Int: NodeAPI.Usage],
+    private func refreshTableLists(
+        nodes: [NodeProcess],
+        responses: [Int: NodeAPI.Usage],
         isAwaited: Bool
     )
         async -> Set<String>
@@ -222,14 +222,14 @@ public final class UsageCollector {
         }.map { $0.node }
         let results = await self.http.sendAll(
             polled.map {
-                NodeAPI.resources.request(port: $0.port, timeoutMilliseconds: Self.timeout)
+                NodeAPI.resources.makeRequest(port: $0.port, timeoutMilliseconds: Self.timeout)
             }
         )
         var changed: Set<String> = []
         for (node, result) in zip(polled, results) {
-            guard let list = NodeAPI.resources.response(result) else { continue }
-            let resources = list.resources.map { CapacityResource($0, in: node.region) }
-            self.listings[node.region] = Listing(
+            guard let list = NodeAPI.resources.decodeResponse(result) else { continue }
+            let resources = list.resources.map { TableOrIndexCapacity($0, in: node.region) }
+            self.listings[node.region] = RegionTableList(
                 catalogVersion: list.catalogVersion,
                 resources: resources,
                 positions: Dictionary(zip(resources.map(\.subject), 0...)) { first, _ in first },

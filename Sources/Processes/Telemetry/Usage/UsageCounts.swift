@@ -2,7 +2,7 @@ public import ControlAPI
 public import Throttling
 
 /// A table, or one of its global indexes, in one region.
-public struct UsageSubject: Hashable, Comparable {
+public struct TableOrIndexID: Hashable, Comparable {
     public var region: String
     public var table: String
     public var index: String?
@@ -13,7 +13,7 @@ public struct UsageSubject: Hashable, Comparable {
 }
 
 /// The count, sum, minimum and maximum of some values.
-public struct UsageTally: Equatable {
+public struct SummaryStats: Equatable {
     public private(set) var count: UInt64 = 0
     public private(set) var sum: UInt64 = 0
     public private(set) var min = UInt64.max
@@ -22,10 +22,10 @@ public struct UsageTally: Equatable {
     /// Adds `[count, sum, minimum, maximum]`.
     public mutating func add(_ four: [UInt64]?) {
         guard let four, four.count == 4 else { return }
-        self.merge(UsageTally(count: four[0], sum: four[1], min: four[2], max: four[3]))
+        self.merge(SummaryStats(count: four[0], sum: four[1], min: four[2], max: four[3]))
     }
 
-    public mutating func merge(_ other: UsageTally) {
+    public mutating func merge(_ other: SummaryStats) {
         self.count &+= other.count
         self.sum &+= other.sum
         self.min = Swift.min(self.min, other.min)
@@ -34,8 +34,8 @@ public struct UsageTally: Equatable {
 }
 
 /// Durations in nanoseconds, with a histogram for percentiles.
-public struct Durations: Equatable {
-    public private(set) var tally = UsageTally()
+public struct DurationStats: Equatable {
+    public private(set) var tally = SummaryStats()
     public private(set) var histogram = LagHistogram()
 
     public mutating func add(_ durations: NodeAPI.Usage.Durations?) {
@@ -44,7 +44,7 @@ public struct Durations: Equatable {
         self.histogram.merge(LagHistogram(durations.buckets))
     }
 
-    public mutating func merge(_ other: Durations) {
+    public mutating func merge(_ other: DurationStats) {
         self.tally.merge(other.tally)
         self.histogram.merge(other.histogram)
     }
@@ -52,27 +52,27 @@ public struct Durations: Equatable {
 
 /// The kind of a throttled request, and the limit that it exceeded.
 public struct ThrottleReason: Hashable, Sendable {
-    public var use: CapacityUse
+    public var use: CapacityKind
     public var cause: ThrottleCause
 
-    public static let all = CapacityUse.allCases.flatMap { use in
+    public static let all = CapacityKind.allCases.flatMap { use in
         ThrottleCause.allCases.map { ThrottleReason(use: use, cause: $0) }
     }
 }
 
 /// The consumed capacity in half units, and the throttled reads and writes.
-public struct Consumption: Equatable {
+public struct CapacityConsumption: Equatable {
     public var reads: UInt64 = 0
     public var writes: UInt64 = 0
     public var throttles: [ThrottleReason: UInt64] = [:]
 
-    public subscript(use: CapacityUse) -> UInt64 { use == .read ? self.reads : self.writes }
+    public subscript(use: CapacityKind) -> UInt64 { use == .read ? self.reads : self.writes }
 
-    public func throttledCount(_ use: CapacityUse) -> UInt64 {
+    public func throttledCount(_ use: CapacityKind) -> UInt64 {
         self.throttles.reduce(0) { $0 &+ ($1.key.use == use ? $1.value : 0) }
     }
 
-    public mutating func merge(_ other: Consumption) {
+    public mutating func merge(_ other: CapacityConsumption) {
         self.reads &+= other.reads
         self.writes &+= other.writes
         self.throttles.merge(other.throttles, uniquingKeysWith: &+)
@@ -88,8 +88,8 @@ public struct RequestCounts: Equatable {
     }
 
     /// The latencies of successful requests.
-    public private(set) var latencies = Durations()
-    public private(set) var items = UsageTally()
+    public private(set) var latencies = DurationStats()
+    public private(set) var items = SummaryStats()
     public private(set) var throttled: UInt64 = 0
     public private(set) var failedConditions: UInt64 = 0
     public private(set) var systemErrors: UInt64 = 0
@@ -117,22 +117,22 @@ public struct RequestCounts: Equatable {
 /// The usage of a table or index, summed over a region's nodes, in unscaled units.
 public struct UsageCounts: Equatable {
     /// Read capacity in half units, the unit of `writes` and `replicated` too.
-    public private(set) var reads = UsageTally()
+    public private(set) var reads = SummaryStats()
     /// Writes by clients or, for an index, by its table.
-    public private(set) var writes = UsageTally()
+    public private(set) var writes = SummaryStats()
     /// Writes replicated from other regions.
-    public private(set) var replicated = UsageTally()
+    public private(set) var replicated = SummaryStats()
     public private(set) var throttles: [ThrottleReason: UInt64] = [:]
     /// The consumption by partition position, from 1, as of the time of counting.
-    public private(set) var partitions: [Int: Consumption] = [:]
+    public private(set) var partitions: [Int: CapacityConsumption] = [:]
     public private(set) var requests: [RequestCounts.Kind: RequestCounts] = [:]
     public private(set) var expired: UInt64 = 0
     /// The records that GetRecords calls returned.
-    public private(set) var records = UsageTally()
-    public private(set) var recordBytes = UsageTally()
+    public private(set) var records = SummaryStats()
+    public private(set) var recordBytes = SummaryStats()
     /// Replicated bytes by source region, which is also the key of `lags`.
     private(set) var receivedBytes: [String: UInt64] = [:]
-    public private(set) var lags: [String: Durations] = [:]
+    public private(set) var lags: [String: DurationStats] = [:]
 
     var getRecordsCalls: UInt64 { self.records.count }
 
@@ -143,8 +143,8 @@ public struct UsageCounts: Equatable {
         }
     }
 
-    var consumption: Consumption {
-        Consumption(
+    var consumption: CapacityConsumption {
+        CapacityConsumption(
             reads: self.reads.sum,
             writes: self.writes.sum &+ self.replicated.sum,
             throttles: self.throttles
@@ -152,27 +152,27 @@ public struct UsageCounts: Equatable {
     }
 
     /// Adds a node's counts for one partition, or for the whole table or index.
-    public mutating func add(cell: NodeAPI.Usage.Cell) {
+    public mutating func add(partitionUsage: NodeAPI.Usage.Cell) {
         var own = UsageCounts()
-        own.reads.add(cell.reads)
-        own.writes.add(cell.writes)
-        own.replicated.add(cell.replicated)
-        own.records.add(cell.records)
-        own.recordBytes.add(cell.recordBytes)
-        own.expired = cell.expired ?? 0
-        for throttles in cell.throttles {
-            guard let use = CapacityUse(rawValue: throttles.use),
+        own.reads.add(partitionUsage.reads)
+        own.writes.add(partitionUsage.writes)
+        own.replicated.add(partitionUsage.replicated)
+        own.records.add(partitionUsage.records)
+        own.recordBytes.add(partitionUsage.recordBytes)
+        own.expired = partitionUsage.expired ?? 0
+        for throttles in partitionUsage.throttles {
+            guard let use = CapacityKind(rawValue: throttles.use),
                 let cause = ThrottleCause(rawValue: throttles.cause)
             else { continue }
             own.throttles[ThrottleReason(use: use, cause: cause)] = throttles.count
         }
-        for arrivals in cell.arrivals {
+        for arrivals in partitionUsage.arrivals {
             own.receivedBytes[arrivals.source] = arrivals.bytes
-            own.lags[arrivals.source, default: Durations()].add(arrivals.lags)
+            own.lags[arrivals.source, default: DurationStats()].add(arrivals.lags)
         }
         self.merge(own)
-        guard let position = cell.partition else { return }
-        self.partitions[position, default: Consumption()].merge(own.consumption)
+        guard let position = partitionUsage.partition else { return }
+        self.partitions[position, default: CapacityConsumption()].merge(own.consumption)
     }
 
     public mutating func add(requests row: NodeAPI.Usage.Requests) {
@@ -193,6 +193,6 @@ public struct UsageCounts: Equatable {
         self.records.merge(other.records)
         self.recordBytes.merge(other.recordBytes)
         self.receivedBytes.merge(other.receivedBytes, uniquingKeysWith: &+)
-        for (source, lags) in other.lags { self.lags[source, default: Durations()].merge(lags) }
+        for (source, lags) in other.lags { self.lags[source, default: DurationStats()].merge(lags) }
     }
 }

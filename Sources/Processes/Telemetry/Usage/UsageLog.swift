@@ -1,15 +1,15 @@
 /// Recent capacity usage by table, partition and key.
 ///
-/// It keeps ten-second slices for 15 minutes and one-minute slices for a day. Beyond ``weightMax``
-/// values, it drops the oldest.
+/// It keeps ten-second buckets for 15 minutes and one-minute buckets for a day. Beyond
+/// ``weightMax`` values, it drops the oldest.
 public struct UsageLog {
     public struct Entry {
-        public var total = Consumption()
+        public var total = CapacityConsumption()
         /// The replicated share of the writes, in half units.
         public var replicated: UInt64 = 0
         /// The peak rate in half units per second, measured over about a second.
-        var peak = Consumption()
-        public var partitions: [Int: Consumption] = [:]
+        var peak = CapacityConsumption()
+        public var partitions: [Int: CapacityConsumption] = [:]
 
         init() {}
 
@@ -25,16 +25,16 @@ public struct UsageLog {
             self.peak.reads = max(self.peak.reads, other.peak.reads)
             self.peak.writes = max(self.peak.writes, other.peak.writes)
             for (position, part) in other.partitions {
-                self.partitions[position, default: Consumption()].merge(part)
+                self.partitions[position, default: CapacityConsumption()].merge(part)
             }
         }
     }
 
-    public struct Slice {
+    public struct TimeBucket {
         /// The slice's start on the wall clock.
         public var start: UInt64
-        public var entries: [UsageSubject: Entry] = [:]
-        public var keys: [UsageRound.Ranking: HotKeys] = [:]
+        public var entries: [TableOrIndexID: Entry] = [:]
+        public var keys: [UsagePollResult.HotKeyRankingID: HotKeys] = [:]
         /// The nodes that lost unreported counts.
         public var lost: Set<String> = []
 
@@ -43,7 +43,7 @@ public struct UsageLog {
                 + self.keys.values.reduce(0) { $0 + 2 + $1.count }
         }
 
-        fileprivate mutating func merge(_ other: Slice, keysMax: Int) {
+        fileprivate mutating func merge(_ other: TimeBucket, keysMax: Int) {
             for (subject, entry) in other.entries {
                 self.entries[subject, default: Entry()].merge(entry)
             }
@@ -65,25 +65,25 @@ public struct UsageLog {
     /// The time since which the log has everything that was collected.
     public private(set) var since: UInt64
     /// The one-minute slices that had activity, oldest first.
-    private var minutes: [PackedSlice] = []
-    private var recent: [PackedSlice] = []
+    private var minutes: [EncodedUsageBucket] = []
+    private var recent: [EncodedUsageBucket] = []
     /// The newest slice, which still changes and is therefore not packed.
-    private var current: Slice?
+    private var current: TimeBucket?
     /// The combined usage of the latest rounds, until they span enough time for a rate.
-    private var running: [UsageSubject: Consumption] = [:]
+    private var running: [TableOrIndexID: CapacityConsumption] = [:]
     private var runningSpan: UInt64 = 0
 
     init(since: UInt64) { self.since = since }
 
-    public mutating func add(_ round: UsageRound) {
-        var slice = Slice(
+    public mutating func add(_ round: UsagePollResult) {
+        var slice = TimeBucket(
             start: round.at - round.at % Self.sliceLength,
-            entries: round.counts.mapValues(Entry.init).filter { $0.value.total != Consumption() },
+            entries: round.counts.mapValues(Entry.init).filter { $0.value.total != CapacityConsumption() },
             keys: round.keys,
-            lost: Set(round.lost)
+            lost: Set(round.nodesWithLostCounts)
         )
         for (subject, entry) in slice.entries {
-            self.running[subject, default: Consumption()].merge(entry.total)
+            self.running[subject, default: CapacityConsumption()].merge(entry.total)
         }
         self.runningSpan += round.span
         if self.runningSpan >= 900_000_000 {
@@ -94,18 +94,18 @@ public struct UsageLog {
         }
         guard !slice.entries.isEmpty || !slice.keys.isEmpty || !slice.lost.isEmpty else { return }
         if self.current.map({ $0.start < slice.start }) ?? true {
-            if let current = self.current { self.recent.append(PackedSlice(current)) }
+            if let current = self.current { self.recent.append(EncodedUsageBucket(current)) }
             self.compact(now: round.at)
-            self.current = Slice(start: slice.start)
+            self.current = TimeBucket(start: slice.start)
         }
         self.current?.merge(slice, keysMax: Self.keysMax.recent)
     }
 
     /// The per-second rates of the combined rounds, treating a shorter span as a full second.
-    private var runningRates: [UsageSubject: Consumption] {
+    private var runningRates: [TableOrIndexID: CapacityConsumption] {
         let milliseconds = max(self.runningSpan / 1_000_000, 1_000)
         return self.running.mapValues {
-            Consumption(
+            CapacityConsumption(
                 reads: $0.reads &* 1_000 / milliseconds,
                 writes: $0.writes &* 1_000 / milliseconds
             )
@@ -116,9 +116,9 @@ public struct UsageLog {
         while let slice = self.recent.first, slice.start + 15 * Self.minute < now {
             let start = self.recent.removeFirst().start / Self.minute * Self.minute
             let isBegun = self.minutes.last?.start == start
-            var minute = isBegun ? self.minutes.removeLast().unpacked : Slice(start: start)
+            var minute = isBegun ? self.minutes.removeLast().unpacked : TimeBucket(start: start)
             minute.merge(slice.unpacked, keysMax: Self.keysMax.earlier)
-            self.minutes.append(PackedSlice(minute))
+            self.minutes.append(EncodedUsageBucket(minute))
         }
         var weight = (self.minutes + self.recent).reduce(0) { $0 + $1.weight }
         while let oldest = self.minutes.first ?? self.recent.first,
@@ -134,26 +134,26 @@ public struct UsageLog {
         }
     }
 
-    /// Returns the slices that start in the interval, oldest first.
-    public func slices(from: UInt64, to: UInt64) -> [Slice] {
-        func isWanted(_ start: UInt64) -> Bool { start >= from && start < to }
-        var slices = (self.minutes + self.recent).filter { isWanted($0.start) }.map(\.unpacked)
-        if let current = self.current, isWanted(current.start) { slices.append(current) }
+    /// Returns the buckets that start in the interval, oldest first.
+    public func buckets(from: UInt64, to: UInt64) -> [TimeBucket] {
+        func isInRange(_ start: UInt64) -> Bool { start >= from && start < to }
+        var slices = (self.minutes + self.recent).filter { isInRange($0.start) }.map(\.unpacked)
+        if let current = self.current, isInRange(current.start) { slices.append(current) }
         return slices
     }
 
     /// Merges the last `span` nanoseconds, rounded out to slice boundaries, into one slice.
     ///
     /// Hot keys are combined across Contributor Insights rule names.
-    public func summary(last span: UInt64, now: UInt64) -> Slice {
+    public func summarize(last span: UInt64, now: UInt64) -> TimeBucket {
         let from = now - min(now, span)
         let length = span > 15 * Self.minute ? Self.minute : Self.sliceLength
-        var summary = Slice(start: max(from - from % length, self.since))
-        for slice in self.slices(from: from - from % length, to: .max) {
+        var summary = TimeBucket(start: max(from - from % length, self.since))
+        for slice in self.buckets(from: from - from % length, to: .max) {
             summary.merge(slice, keysMax: Self.keysMax.recent)
         }
         for (ranking, keys) in summary.keys where ranking.insightRule != nil {
-            let plain = UsageRound.Ranking(subject: ranking.subject, rule: ranking.rule)
+            let plain = UsagePollResult.HotKeyRankingID(subject: ranking.subject, rule: ranking.rule)
             summary.keys[ranking] = nil
             summary.keys[plain, default: HotKeys()].merge(keys)
         }

@@ -1,15 +1,15 @@
 /// The usage of existing tables and indexes since the supervisor started.
 public struct UsageTotals {
-    public private(set) var counts: [UsageSubject: UsageCounts] = [:]
+    public private(set) var counts: [TableOrIndexID: UsageCounts] = [:]
     /// The number of user errors, by region.
     public private(set) var userErrors: [String: UInt64] = [:]
     /// The resources that were missing at the last sweep.
     ///
     /// The next sweep removes them, so that a scrape still sees their final counts.
-    private var absent: Set<UsageSubject> = []
+    private var absent: Set<TableOrIndexID> = []
     private var sweptMinute: UInt64 = 0
 
-    public mutating func add(_ round: UsageRound, exists: (UsageSubject) -> Bool) {
+    public mutating func add(_ round: UsagePollResult, exists: (TableOrIndexID) -> Bool) {
         for (subject, counts) in round.counts {
             self.counts[subject, default: UsageCounts()].merge(counts)
         }

@@ -1,12 +1,12 @@
 public import History
 
 /// Two versions of an item in which the loser does not causally precede the winner.
-public struct Conflict: Equatable, Sendable {
-    public var key: KeyName
+public struct WriteConflict: Equatable, Sendable {
+    public var key: InternedKey
     public var winner: HistoryTimestamp
-    public var won: ObservedValue
+    public var winningValue: ObservedValue
     public var loser: HistoryTimestamp
-    public var lost: ObservedValue
+    public var losingValue: ObservedValue
     /// The loser had seen the winner, whose clock was ahead; otherwise neither had seen the other.
     public var isSkew: Bool
     /// When a replica first had to choose.
@@ -20,22 +20,22 @@ public struct Conflict: Equatable, Sendable {
 /// write. A version that loses by timestamp to one that it had seen is a **skew inversion**: the
 /// earlier writer's clock was ahead.
 struct ConflictCheck {
-    private let file: HistoryIndex
+    private let history: HistoryIndex
     private var result = CheckResult(.conflicts)
     private var unknownOriginCount = 0
     private let regionCount: Int
     /// Conflicts detected before this time are not counted.
     private let since: HistoryTime
-    private(set) var found: [Conflict] = []
+    private(set) var found: [WriteConflict] = []
 
-    init(_ file: HistoryIndex, since: HistoryTime = 0) {
-        self.file = file
-        self.regionCount = file.names.regions.count
+    init(_ history: HistoryIndex, since: HistoryTime = 0) {
+        self.history = history
+        self.regionCount = history.names.regions.count
         self.since = since
     }
 
     mutating func run() -> CheckResult {
-        for key in 0..<self.file.keyCount { self.checkKey(key) }
+        for key in 0..<self.history.keyCount { self.checkKey(key) }
         self.result.metrics = [
             CheckMetric("true conflicts", self.found.count { !$0.isSkew }),
             CheckMetric("skew inversions", self.found.count(where: \.isSkew)),
@@ -50,7 +50,7 @@ struct ConflictCheck {
         /// The vector clock, which includes this version.
         var clock: [UInt32]
 
-        func hasSeen(_ other: Version) -> Bool {
+        func causallyFollows(_ other: Version) -> Bool {
             let region = Int(other.timestamp.region)
             return self.clock[region] >= other.clock[region]
         }
@@ -59,21 +59,21 @@ struct ConflictCheck {
     /// One region's view of a key.
     private struct RegionState {
         var clock: [UInt32]
-        var holds: Int?
+        var currentVersion: Int?
         /// Versions it has decided about.
         var known: Set<Int> = []
     }
 
     private mutating func checkKey(_ key: Int) {
-        let rows = self.file.applied[key]
+        let rows = self.history.applied[key]
         guard let first = rows.first else { return }
-        let region = self.file.decision(first).region
-        self.result.judged += 1
+        let region = self.history.appliedRecord(first).region
+        self.result.checkedCount += 1
         // In an MRSC table each version follows all earlier ones, whichever region reports it
         // first.
-        if self.file.isStrong(key) { return }
+        if self.history.isStrongTable(key: key) { return }
         let isLocal = rows.allSatisfy {
-            let record = self.file.evidence.applied[Int($0)]
+            let record = self.history.evidence.applied[Int($0)]
             return record.region == region && record.timestamp.region == region
                 && record.decision == .applied
         }
@@ -84,7 +84,7 @@ struct ConflictCheck {
         let fresh = RegionState(clock: [UInt32](repeating: 0, count: self.regionCount))
         var states = [RegionState](repeating: fresh, count: self.regionCount)
         for row in rows {
-            let record = self.file.decision(row)
+            let record = self.history.appliedRecord(row)
             let here = Int(record.region)
             var version = byTimestamp[record.timestamp]
             if version == nil, record.timestamp.region == record.region {
@@ -100,17 +100,17 @@ struct ConflictCheck {
                 continue
             }
             guard states[here].known.insert(version).inserted else { continue }
-            if let holds = states[here].holds {
+            if let holds = states[here].currentVersion {
                 if record.time ?? .max >= self.since,
                     counted.insert([min(version, holds), max(version, holds)]).inserted
                 {
                     self.recordConflict(key: key, between: versions[version], and: versions[holds], at: record.time ?? 0)
                 }
                 if versions[holds].timestamp < versions[version].timestamp {
-                    states[here].holds = version
+                    states[here].currentVersion = version
                 }
             } else {
-                states[here].holds = version
+                states[here].currentVersion = version
             }
             for index in 0..<self.regionCount {
                 states[here].clock[index] =
@@ -126,23 +126,23 @@ struct ConflictCheck {
         at time: HistoryTime
     ) {
         let (winner, loser) = one.timestamp > other.timestamp ? (one, other) : (other, one)
-        let isConflict = !winner.hasSeen(loser) && !loser.hasSeen(winner)
-        guard isConflict || loser.hasSeen(winner) else { return }
+        let isConflict = !winner.causallyFollows(loser) && !loser.causallyFollows(winner)
+        guard isConflict || loser.causallyFollows(winner) else { return }
         self.found.append(
-            Conflict(
-                key: KeyName(UInt32(key)),
+            WriteConflict(
+                key: InternedKey(UInt32(key)),
                 winner: winner.timestamp,
-                won: winner.write,
+                winningValue: winner.write,
                 loser: loser.timestamp,
-                lost: loser.write,
+                losingValue: loser.write,
                 isSkew: !isConflict,
                 detectedAt: time
             )
         )
-        let name = self.file.text(key)
+        let name = self.history.formatKey(key)
         let text =
-            "\(self.file.text(loser.write)) (\(self.file.text(loser.timestamp))) lost to "
-            + "\(self.file.text(winner.write)) (\(self.file.text(winner.timestamp)))"
+            "\(self.history.describeValue(loser.write)) (\(self.history.formatTimestamp(loser.timestamp))) lost to "
+            + "\(self.history.describeValue(winner.write)) (\(self.history.formatTimestamp(winner.timestamp)))"
         let why = isConflict ? "a concurrent write" : "an earlier write (clock skew)"
         self.result.addNotice("\(name): \(text), \(why)")
     }
@@ -150,7 +150,7 @@ struct ConflictCheck {
 
 extension HistoryIndex {
     /// Returns all conflicts, ordered by item.
-    public func conflicts(since time: HistoryTime = 0) -> [Conflict] {
+    public func conflicts(since time: HistoryTime = 0) -> [WriteConflict] {
         var check = ConflictCheck(self, since: time)
         _ = check.run()
         return check.found

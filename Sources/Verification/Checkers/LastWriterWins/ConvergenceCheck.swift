@@ -6,7 +6,7 @@ import History
 /// with no record of a key that others hold has lost it. After a disassociation, each of the
 /// ``ReplicationGroups`` is checked separately.
 struct ConvergenceCheck {
-    private let file: HistoryIndex
+    private let history: HistoryIndex
     private var convergence = CheckResult(.convergence)
     private var winner = CheckResult(.rightWinner)
     private var lost = CheckResult(.nothingLost)
@@ -17,10 +17,10 @@ struct ConvergenceCheck {
     /// For each table, the regions that reported final states.
     private var regions: [[RegionRank]] = []
 
-    init(_ file: HistoryIndex) {
-        self.file = file
-        for state in file.evidence.finals {
-            let table = Int(file.names.tableNumber(of: state.key))
+    init(_ history: HistoryIndex) {
+        self.history = history
+        for state in history.evidence.finalStates {
+            let table = Int(history.names.tableNumber(of: state.key))
             while self.regions.count <= table { self.regions.append([]) }
             if !self.regions[table].contains(state.region) {
                 self.regions[table].append(state.region)
@@ -31,7 +31,7 @@ struct ConvergenceCheck {
     var results: [CheckResult] { [self.convergence, self.winner, self.lost, self.resurrection] }
 
     mutating func run() {
-        for key in 0..<self.file.keyCount { self.checkKey(key) }
+        for key in 0..<self.history.keyCount { self.checkKey(key) }
         self.lost.metrics = [CheckMetric("acknowledged without a stamp", self.missingTimestamps)]
         self.winner.metrics = [CheckMetric("conditions that the final order breaks", self.anomalies)]
     }
@@ -39,7 +39,7 @@ struct ConvergenceCheck {
     /// A version that a client wrote or a replica received.
     private struct Version {
         var timestamp: HistoryTimestamp
-        var write: WriteName?
+        var write: InternedWriteID?
         var isDelete: Bool
         /// Its operation, if the history has it.
         var row: UInt32?
@@ -47,13 +47,13 @@ struct ConvergenceCheck {
     }
 
     private mutating func checkKey(_ key: Int) {
-        let finals = self.file.finals[key].map { self.file.evidence.finals[Int($0)] }
-        let versions = self.versions(of: key)
-        self.countAnomalies(versions)
+        let finals = self.history.finalStates[key].map { self.history.evidence.finalStates[Int($0)] }
+        let versions = self.collectVersions(of: key)
+        self.countConditionAnomalies(versions)
         guard !finals.isEmpty || !versions.isEmpty else { return }
-        let table = Int(self.file.names.tableNumber(of: KeyName(UInt32(key))))
+        let table = Int(self.history.names.tableNumber(of: InternedKey(UInt32(key))))
         guard table < self.regions.count, !self.regions[table].isEmpty else { return }
-        guard let groups = self.file.groups(of: key) else {
+        guard let groups = self.history.replicationGroups(of: key) else {
             return self.checkKey(key, versions: versions, finals: finals, in: self.regions[table])
         }
         for members in groups.members {
@@ -61,14 +61,14 @@ struct ConvergenceCheck {
             guard let region = regions.first else { continue }
             let own = finals.filter { regions.contains($0.region) }
             var received = Set(own.compactMap(self.timestamp(of:)))
-            for record in self.file.applied[key].lazy.map(self.file.decision)
+            for record in self.history.applied[key].lazy.map(self.history.appliedRecord)
             where groups.sharesGroup(record.region, since: record.time ?? .max, with: region) {
                 received.insert(record.timestamp)
             }
             let owed = versions.filter { version in
                 if received.contains(version.timestamp) { return true }
-                guard let write = version.row.map(self.file.operation) else { return false }
-                return groups.mustReach(region, from: write.region, at: write.returnedAt)
+                guard let write = version.row.map(self.history.operationAtRow) else { return false }
+                return groups.mustReplicate(to: region, from: write.region, at: write.returnedAt)
             }
             self.checkKey(key, versions: owed, finals: own, in: regions)
         }
@@ -78,10 +78,10 @@ struct ConvergenceCheck {
     private mutating func checkKey(
         _ key: Int,
         versions: [Version],
-        finals: [FinalState],
+        finals: [FinalReplicaState],
         in regions: [RegionRank]
     ) {
-        self.convergence.judged += 1
+        self.convergence.checkedCount += 1
         let absent = regions.filter { region in !finals.contains { $0.region == region } }
         let isEqual = self.checkConvergence(of: key, finals: finals, absent: absent)
         let greatest = versions.last
@@ -92,12 +92,12 @@ struct ConvergenceCheck {
     }
 
     /// Returns the distinct versions that have timestamps, in timestamp order.
-    private mutating func versions(of key: Int) -> [Version] {
+    private mutating func collectVersions(of key: Int) -> [Version] {
         var versions: [Version] = []
-        for row in self.file.operations[key] {
-            let operation = self.file.operation(row)
+        for row in self.history.operations[key] {
+            let operation = self.history.operationAtRow(row)
             guard operation.mayHaveWritten else { continue }
-            guard let timestamp = self.file.timestamp(of: operation) else {
+            guard let timestamp = self.history.timestamp(of: operation) else {
                 if operation.outcome == .ok { self.missingTimestamps += 1 }
                 continue
             }
@@ -111,10 +111,10 @@ struct ConvergenceCheck {
                 )
             )
         }
-        for row in self.file.applied[key] {
-            let record = self.file.decision(row)
-            if let write = record.write.name, self.file.timestamp(of: write) == record.timestamp,
-                self.file.writer(of: write) != nil
+        for row in self.history.applied[key] {
+            let record = self.history.appliedRecord(row)
+            if let write = record.write.name, self.history.timestamp(of: write) == record.timestamp,
+                self.history.writerRow(of: write) != nil
             {
                 continue
             }
@@ -133,23 +133,23 @@ struct ConvergenceCheck {
 
     private mutating func checkConvergence(
         of key: Int,
-        finals: [FinalState],
+        finals: [FinalReplicaState],
         absent: [RegionRank]
     ) -> Bool {
         guard let first = finals.first else { return false }
         var lines: [String] = []
-        if let other = finals.first(where: { !self.isSame($0, first) }) {
-            lines = [self.file.text(first), self.file.text(other)]
+        if let other = finals.first(where: { !self.finalStatesMatch($0, first) }) {
+            lines = [self.history.describeFinalState(first), self.history.describeFinalState(other)]
         } else if let region = absent.first, first.isLive {
-            let name = self.file.names.display(region: region)
-            lines = [self.file.text(first), "no replica of \(name) has it"]
+            let name = self.history.names.displayName(region: region)
+            lines = [self.history.describeFinalState(first), "no replica of \(name) has it"]
         }
         guard !lines.isEmpty else { return true }
-        self.convergence.recordViolation("\(self.file.text(key)): replicas diverged", lines)
+        self.convergence.recordViolation("\(self.history.formatKey(key)): replicas diverged", details: lines)
         return false
     }
 
-    private func isSame(_ left: FinalState, _ right: FinalState) -> Bool {
+    private func finalStatesMatch(_ left: FinalReplicaState, _ right: FinalReplicaState) -> Bool {
         guard left.isLive == right.isLive else { return false }
         if left.isLive, left.write != right.write { return false }
         // Without a tombstone, the timestamp of a delete is unknown.
@@ -159,17 +159,17 @@ struct ConvergenceCheck {
 
     // MARK: The winner
 
-    private func timestamp(of state: FinalState) -> HistoryTimestamp? {
-        state.timestamp ?? state.write.name.flatMap { self.file.timestamp(of: $0) }
+    private func timestamp(of state: FinalReplicaState) -> HistoryTimestamp? {
+        state.timestamp ?? state.write.name.flatMap { self.history.timestamp(of: $0) }
     }
 
     private mutating func checkWinner(
         of key: Int,
         newest greatest: Version,
-        state: FinalState,
-        finals: [FinalState]
+        state: FinalReplicaState,
+        finals: [FinalReplicaState]
     ) {
-        self.winner.judged += 1
+        self.winner.checkedCount += 1
         let isRight: Bool
         if let held = self.timestamp(of: state) {
             isRight = self.isValidWinner(held, state: state, newest: greatest)
@@ -179,31 +179,31 @@ struct ConvergenceCheck {
             isRight = greatest.isDelete || !greatest.isAcknowledged && greatest.row != nil
         }
         if finals.contains(where: { !$0.isLive }) || greatest.isDelete {
-            self.resurrection.judged += 1
+            self.resurrection.checkedCount += 1
         }
         guard !isRight else { return }
-        let lines = [self.text(greatest), self.file.text(state)]
-        let name = self.file.text(key)
+        let lines = [self.describeVersion(greatest), self.history.describeFinalState(state)]
+        let name = self.history.formatKey(key)
         self.winner.recordViolation(
             "\(name): replicas converged on a version that is not the newest",
-            lines
+            details: lines
         )
         if greatest.isDelete, state.isLive {
-            self.resurrection.recordViolation("\(name): an older version outlived a delete", lines)
+            self.resurrection.recordViolation("\(name): an older version outlived a delete", details: lines)
         }
     }
 
     /// Whether the state is the newest version, or comes from a write with no recorded timestamp.
-    private func isValidWinner(_ held: HistoryTimestamp, state: FinalState, newest greatest: Version) -> Bool {
+    private func isValidWinner(_ held: HistoryTimestamp, state: FinalReplicaState, newest greatest: Version) -> Bool {
         if held == greatest.timestamp {
             guard let write = state.write.name, let winner = greatest.write else { return true }
             return state.isDelete == greatest.isDelete && (write == winner || state.isDelete)
         }
         guard held > greatest.timestamp, let write = state.write.name,
-            let row = self.file.writer(of: write)
+            let row = self.history.writerRow(of: write)
         else { return state.isDelete && held > greatest.timestamp }
-        let operation = self.file.operation(row)
-        return operation.mayHaveWritten && self.file.timestamp(of: operation) == nil
+        let operation = self.history.operationAtRow(row)
+        return operation.mayHaveWritten && self.history.timestamp(of: operation) == nil
     }
 
     // MARK: Losses
@@ -211,59 +211,59 @@ struct ConvergenceCheck {
     private mutating func checkLostWrites(
         of key: Int,
         versions: [Version],
-        finals: [FinalState],
+        finals: [FinalReplicaState],
         absent: [RegionRank]
     ) {
-        self.lost.judged += versions.count(where: \.isAcknowledged)
+        self.lost.checkedCount += versions.count(where: \.isAcknowledged)
         guard let greatest = versions.last(where: \.isAcknowledged) else { return }
         // A replica that has the newest acknowledged write, or a later version, has lost none.
         for state in finals {
             if let held = self.timestamp(of: state) {
                 if held >= greatest.timestamp { continue }
-            } else if state.isLive || greatest.isDelete || self.mayBeDeleted(key) {
+            } else if state.isLive || greatest.isDelete || self.mayBeDeleted(key: key) {
                 continue
             }
-            self.reportLostWrite(key: key, version: greatest, state: self.file.text(state))
+            self.reportLostWrite(key: key, version: greatest, state: self.history.describeFinalState(state))
             return
         }
-        guard let region = absent.first, !greatest.isDelete, !self.mayBeDeleted(key) else { return }
-        self.reportLostWrite(key: key, version: greatest, state: "\(self.file.names.display(region: region)) has nothing")
+        guard let region = absent.first, !greatest.isDelete, !self.mayBeDeleted(key: key) else { return }
+        self.reportLostWrite(key: key, version: greatest, state: "\(self.history.names.displayName(region: region)) has nothing")
     }
 
     /// Whether a delete with an unknown timestamp may have been the last write.
-    private func mayBeDeleted(_ key: Int) -> Bool {
-        self.file.operations[key].contains { row in
-            let operation = self.file.operation(row)
+    private func mayBeDeleted(key: Int) -> Bool {
+        self.history.operations[key].contains { row in
+            let operation = self.history.operationAtRow(row)
             return operation.kind == .delete && operation.mayHaveWritten
-                && self.file.timestamp(of: operation) == nil && operation.seen != .nothing
+                && self.history.timestamp(of: operation) == nil && operation.seen != .nothing
         }
     }
 
     private mutating func reportLostWrite(key: Int, version: Version, state: String) {
-        let name = self.file.text(key)
+        let name = self.history.formatKey(key)
         self.lost.recordViolation(
             "\(name): an acknowledged write is missing and was not superseded",
-            [self.text(version), state]
+            details: [self.describeVersion(version), state]
         )
     }
 
-    private func text(_ version: Version) -> String {
+    private func describeVersion(_ version: Version) -> String {
         if let row = version.row {
-            return self.file.text(self.file.operation(row))
-                + (version.isAcknowledged ? "" : ", timestamp \(self.file.text(version.timestamp))")
+            return self.history.describeOperation(self.history.operationAtRow(row))
+                + (version.isAcknowledged ? "" : ", timestamp \(self.history.formatTimestamp(version.timestamp))")
         }
-        let what = version.write.map { self.file.names.display($0) } ?? "a version"
-        return "\(what), timestamp \(self.file.text(version.timestamp)), was applied"
+        let what = version.write.map { self.history.names.displayName($0) } ?? "a version"
+        return "\(what), timestamp \(self.history.formatTimestamp(version.timestamp)), was applied"
     }
 
     // MARK: Conditions
 
     /// Counts conditional writes that saw a version other than their predecessor in timestamp
     /// order.
-    private mutating func countAnomalies(_ versions: [Version]) {
+    private mutating func countConditionAnomalies(_ versions: [Version]) {
         for (before, version) in zip(versions, versions.dropFirst()) {
             guard let row = version.row else { continue }
-            let operation = self.file.operation(row)
+            let operation = self.history.operationAtRow(row)
             guard operation.outcome == .ok, operation.condition != .none,
                 let previous = operation.seen.name, let write = before.write
             else { continue }
@@ -272,6 +272,6 @@ struct ConvergenceCheck {
     }
 }
 
-extension FinalState {
+extension FinalReplicaState {
     fileprivate var isLive: Bool { !self.isDelete && self.write != .nothing }
 }

@@ -6,15 +6,15 @@ public import History
 /// write are ten lost writes, though only the last was in conflict. Ten puts count as one, because
 /// each replaced the previous one.
 public struct LostWrite: Equatable, Sendable {
-    public var key: KeyName
-    public var write: WriteName
+    public var key: InternedKey
+    public var write: InternedWriteID
     /// The region that acknowledged it.
     public var region: RegionRank
     public var acknowledgedAt: HistoryTime
     /// The version that overwrote this write or a descendant, or nil if it was lost with its disk.
-    public var winner: Winner?
+    public var winner: WinningWrite?
 
-    public struct Winner: Equatable, Sendable {
+    public struct WinningWrite: Equatable, Sendable {
         public var write: ObservedValue
         public var region: RegionRank
         /// The time of the first overwrite.
@@ -55,7 +55,7 @@ struct VersionLineage {
         var base: Int?
         /// The number of ancestors.
         var depth: Int
-        var winner: LostWrite.Winner?
+        var winner: LostWrite.WinningWrite?
     }
 
     private var versions: [Version] = []
@@ -114,7 +114,7 @@ struct VersionLineage {
     }
 
     /// Returns the newest version that any of these regions holds at the end.
-    func newest(in regions: [RegionRank]) -> HistoryTimestamp? {
+    func newestTimestamp(in regions: [RegionRank]) -> HistoryTimestamp? {
         self.held.indices.filter { regions.contains(RegionRank($0)) }
             .compactMap { self.held[$0].map { self.versions[$0].timestamp } }.max()
     }
@@ -136,7 +136,7 @@ struct VersionLineage {
     private mutating func markOverwritten(_ loser: Int, by winner: Int, at time: HistoryTime?) {
         let parting = self.commonAncestor(loser, winner)
         let version = self.versions[winner]
-        let mark = LostWrite.Winner(write: version.write, region: version.timestamp.region, time: time)
+        let mark = LostWrite.WinningWrite(write: version.write, region: version.timestamp.region, time: time)
         var next: Int? = loser
         while let current = next, current != parting, self.versions[current].winner == nil {
             self.versions[current].winner = mark
@@ -163,7 +163,7 @@ struct VersionLineage {
     func lostVersions(
         survivor timestamp: HistoryTimestamp?,
         replaces: (HistoryTimestamp) -> Bool
-    ) -> [(timestamp: HistoryTimestamp, winner: LostWrite.Winner?)] {
+    ) -> [(timestamp: HistoryTimestamp, winner: LostWrite.WinningWrite?)] {
         var isGone = [Bool](repeating: false, count: self.versions.count)
         // A version always comes after its base.
         for index in self.versions.indices.reversed() {
@@ -185,39 +185,39 @@ extension HistoryIndex {
     /// Returns every acknowledged write whose effect is gone.
     ///
     /// Finds nothing in a history without apply records.
-    public func losses(after wipes: [RegionWipe] = []) -> WriteLosses {
+    public func findLostWrites(after wipes: [RegionWipe] = []) -> WriteLosses {
         var found = WriteLosses()
         for key in 0..<self.keyCount {
             let rows = self.applied[key]
             guard let first = rows.first else { continue }
-            let records = rows.lazy.map(self.decision)
+            let records = rows.lazy.map(self.appliedRecord)
             let lineage =
-                self.isStrong(key)
+                self.isStrongTable(key: key)
                 ? VersionLineage(totallyOrdered: records)
                 : VersionLineage(records, regions: self.names.regions.count, wipes: wipes)
             let writes = AcknowledgedWrites(key, self).known
             let makers = Dictionary(uniqueKeysWithValues: writes.map { ($0.timestamp, $0.row) })
-            let finals = self.finals[key].map { self.evidence.finals[Int($0)] }
+            let finals = self.finalStates[key].map { self.evidence.finalStates[Int($0)] }
             let replaces = { (timestamp: HistoryTimestamp) in
-                let kind = makers[timestamp].map { self.operation($0).kind }
+                let kind = makers[timestamp].map { self.operationAtRow($0).kind }
                 return kind == .put || kind == .delete
             }
             var lost = lineage.lostVersions(survivor: finals.compactMap(\.timestamp).max(), replaces: replaces)
             // After a disassociation, a write is lost only if none of the tables keeps its effect.
-            for regions in self.groups(of: key)?.members ?? [] {
+            for regions in self.replicationGroups(of: key)?.members ?? [] {
                 let held = finals.filter { regions.contains($0.region) }.compactMap(\.timestamp).max()
-                guard let newest = held ?? lineage.newest(in: regions) else { continue }
+                guard let newest = held ?? lineage.newestTimestamp(in: regions) else { continue }
                 let gone = Set(lineage.lostVersions(survivor: newest, replaces: replaces).map(\.timestamp))
                 lost.removeAll { !gone.contains($0.timestamp) }
             }
-            found.unattributed += self.unattributedTimes(of: lost.map(\.timestamp).filter { makers[$0] == nil }, key: key)
+            found.unattributed += self.unmatchedVersionTimes(of: lost.map(\.timestamp).filter { makers[$0] == nil }, key: key)
             for version in lost {
                 guard let row = makers[version.timestamp] else { continue }
-                let operation = self.operation(row)
+                let operation = self.operationAtRow(row)
                 guard let write = operation.write, !operation.isUnacknowledged else { continue }
                 found.writes.append(
                     LostWrite(
-                        key: self.decision(first).key,
+                        key: self.appliedRecord(first).key,
                         write: write,
                         region: operation.region,
                         acknowledgedAt: operation.returnedAt,
@@ -234,17 +234,17 @@ extension HistoryIndex {
     ///
     /// Excludes a table's initial items, and versions that TTL or a write with an unknown outcome
     /// may have created.
-    private func unattributedTimes(of timestamps: [HistoryTimestamp], key: Int) -> [HistoryTime] {
+    private func unmatchedVersionTimes(of timestamps: [HistoryTimestamp], key: Int) -> [HistoryTime] {
         guard !timestamps.isEmpty else { return [] }
         var firstOpen: [RegionRank: HistoryTime] = [:]
-        for operation in self.operations[key].lazy.map(self.operation)
+        for operation in self.operations[key].lazy.map(self.operationAtRow)
         where operation.kind.isWrite && operation.outcome == .open {
             let known = firstOpen[operation.region] ?? .max
             firstOpen[operation.region] = min(known, operation.invokedAt)
         }
-        let records = self.applied[key].map(self.decision)
+        let records = self.applied[key].map(self.appliedRecord)
         var unseen = Set(timestamps)
-        if self.loaded.contains(KeyName(UInt32(key)), names: self.names) {
+        if self.preloadedTables.contains(InternedKey(UInt32(key)), names: self.names) {
             // Only replicas that were added later report the initial items.
             unseen.formIntersection(records.filter { $0.region == $0.timestamp.region }.map(\.timestamp))
         }

@@ -18,7 +18,7 @@ struct CounterexampleShrinker {
     }
 
     /// Whether the beginning was cut off.
-    var isCut: Bool { self.start == .anything }
+    var isStartTrimmed: Bool { self.start == .anything }
 
     mutating func run() {
         self.trimEnd()
@@ -44,18 +44,18 @@ struct CounterexampleShrinker {
         var high = ends.count - 1
         while low < high {
             let middle = (low + high) / 2
-            if self.isViolation(Self.prefix(self.steps, until: ends[middle]), from: self.start) {
+            if self.isViolation(Self.historyPrefix(self.steps, until: ends[middle]), from: self.start) {
                 high = middle
             } else {
                 low = middle + 1
             }
         }
         guard low < ends.count else { return }
-        let prefix = Self.prefix(self.steps, until: ends[low])
+        let prefix = Self.historyPrefix(self.steps, until: ends[low])
         if self.isViolation(prefix, from: self.start) { self.steps = prefix }
     }
 
-    private static func prefix(_ steps: [RegisterStep], until time: UInt32) -> [RegisterStep] {
+    private static func historyPrefix(_ steps: [RegisterStep], until time: UInt32) -> [RegisterStep] {
         steps.compactMap { step in
             if step.end <= time { return step }
             guard step.call < time, step.effect != .keep else { return nil }
@@ -71,7 +71,7 @@ struct CounterexampleShrinker {
         let calls = self.steps.map(\.call).sorted()
         var length = 2
         while length < calls.count {
-            let suffix = Self.suffix(self.steps, from: calls[calls.count - length])
+            let suffix = Self.historySuffix(self.steps, from: calls[calls.count - length])
             if self.isViolation(suffix, from: .anything) {
                 self.steps = suffix
                 self.start = .anything
@@ -81,7 +81,7 @@ struct CounterexampleShrinker {
         }
     }
 
-    private static func suffix(_ steps: [RegisterStep], from time: UInt32) -> [RegisterStep] {
+    private static func historySuffix(_ steps: [RegisterStep], from time: UInt32) -> [RegisterStep] {
         steps.compactMap { step in
             if step.call >= time { return step }
             guard step.end >= time, step.effect != .keep else { return nil }
@@ -94,7 +94,7 @@ struct CounterexampleShrinker {
 
     /// Drops one step and returns whether that was possible.
     private mutating func dropOneStep() -> Bool {
-        for index in self.steps.indices where self.mayDrop(index) {
+        for index in self.steps.indices where self.canDropStep(at: index) {
             var rest = self.steps
             rest.remove(at: index)
             if self.isViolation(rest, from: self.start) {
@@ -106,7 +106,7 @@ struct CounterexampleShrinker {
     }
 
     /// Whether every linearization remains valid without this step.
-    private func mayDrop(_ index: Int) -> Bool {
+    private func canDropStep(at index: Int) -> Bool {
         let others = { (holds: (RegisterPrecondition) -> Bool) in
             self.steps.indices.contains { $0 != index && holds(self.steps[$0].requirement) }
         }

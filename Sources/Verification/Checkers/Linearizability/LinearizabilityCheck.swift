@@ -6,9 +6,9 @@ import History
 /// arrived; otherwise it counts as not judged. A region that left the table and rejoined is checked
 /// once per incarnation.
 struct LinearizabilityCheck {
-    private let file: HistoryIndex
+    private let history: HistoryIndex
     private let plan: CheckPlan
-    private var builder: RegisterBuilder
+    private var builder: RegisterHistoryBuilder
     private var incarnations: RegionIncarnations
     private var result: CheckResult
     private var chained = 0
@@ -18,37 +18,37 @@ struct LinearizabilityCheck {
     private var operations = 0
     private var firstUnknown: String?
 
-    init(_ check: Check, _ file: HistoryIndex, _ plan: CheckPlan) {
+    init(_ check: ConsistencyCheck, _ history: HistoryIndex, _ plan: CheckPlan) {
         self.result = CheckResult(check)
-        self.file = file
+        self.history = history
         self.plan = plan
-        self.builder = RegisterBuilder(file)
-        self.incarnations = RegionIncarnations(file)
+        self.builder = RegisterHistoryBuilder(history)
+        self.incarnations = RegionIncarnations(history)
     }
 
     mutating func run() -> CheckResult {
         var rows: [UInt32] = []
-        for key in 0..<self.file.keyCount {
+        for key in 0..<self.history.keyCount {
             if self.result.check == .acrossRegions {
-                guard self.plan.treatsAllAsStrong || self.file.isStrong(key) else { continue }
-                let incarnation = RegionIncarnation(partition: nil, rows: Array(self.file.operations[key]))
-                self.checkKey(key, in: nil, during: incarnation, isForeign: false)
+                guard self.plan.treatsAllAsStrong || self.history.isStrongTable(key: key) else { continue }
+                let incarnation = RegionIncarnation(partition: nil, rows: Array(self.history.operations[key]))
+                self.checkKey(key, in: nil, during: incarnation, hasRemoteWrites: false)
                 continue
             }
             // Linearizability across regions implies it within each region.
-            if self.file.isStrong(key) { continue }
-            let (regions, writers) = self.regions(of: key)
+            if self.history.isStrongTable(key: key) { continue }
+            let (regions, writers) = self.accessingRegions(of: key)
             for region in regions {
                 rows.removeAll(keepingCapacity: true)
-                for row in self.file.operations[key]
-                where self.file.operation(row).region == region { rows.append(row) }
-                let isForeign = writers.contains { $0 != region }
-                for incarnation in self.incarnations.split(key: key, in: region, rows: rows) {
-                    self.checkKey(key, in: region, during: incarnation, isForeign: isForeign)
+                for row in self.history.operations[key]
+                where self.history.operationAtRow(row).region == region { rows.append(row) }
+                let hasRemoteWrites = writers.contains { $0 != region }
+                for incarnation in self.incarnations.groupByIncarnation(key: key, in: region, rows: rows) {
+                    self.checkKey(key, in: region, during: incarnation, hasRemoteWrites: hasRemoteWrites)
                 }
             }
         }
-        self.result.judged = self.chained + self.searched
+        self.result.checkedCount = self.chained + self.searched
         self.result.metrics = [
             CheckMetric("operations", self.operations),
             CheckMetric("by chains", self.chained),
@@ -63,26 +63,26 @@ struct LinearizabilityCheck {
     }
 
     /// Returns the regions that received requests for a key, and those that may have written it.
-    private func regions(of key: Int) -> (asked: [RegionRank], wrote: [RegionRank]) {
+    private func accessingRegions(of key: Int) -> (asked: [RegionRank], wrote: [RegionRank]) {
         var asked: [RegionRank] = []
         var wrote: [RegionRank] = []
-        for row in self.file.operations[key] {
-            let operation = self.file.operation(row)
+        for row in self.history.operations[key] {
+            let operation = self.history.operationAtRow(row)
             if !asked.contains(operation.region) { asked.append(operation.region) }
             if operation.mayHaveWritten, !wrote.contains(operation.region) {
                 wrote.append(operation.region)
             }
         }
-        for row in self.file.applied[key] {
-            let region = self.file.decision(row).timestamp.region
+        for row in self.history.applied[key] {
+            let region = self.history.appliedRecord(row).timestamp.region
             if !wrote.contains(region) { wrote.append(region) }
         }
         return (asked.sorted(), wrote)
     }
 
-    private mutating func checkKey(_ key: Int, in region: RegionRank?, during incarnation: RegionIncarnation, isForeign: Bool) {
-        do throws(RegisterProblem) {
-            try self.builder.build(key: key, region: region, incarnation, isForeign: isForeign)
+    private mutating func checkKey(_ key: Int, in region: RegionRank?, during incarnation: RegionIncarnation, hasRemoteWrites: Bool) {
+        do throws(RegisterBuildError) {
+            try self.builder.build(key: key, region: region, incarnation, hasRemoteWrites: hasRemoteWrites)
         } catch {
             switch error {
             case .foreign: self.foreign += 1
@@ -96,17 +96,17 @@ struct LinearizabilityCheck {
         }
         guard !self.builder.register.steps.isEmpty else { return }
         self.operations += incarnation.rows.count
-        var chains = WriteChainCheck(self.file, self.builder)
+        var chains = WriteChainCheck(self.history, self.builder)
         switch chains.run() {
         case .valid: self.chained += 1
         case .invalid(let counterexample):
             self.chained += 1
             self.recordViolation(key: key, region: region, counterexample)
-        case .open: self.searchOrder(key: key, region: region)
+        case .open: self.searchLinearization(key: key, region: region)
         }
     }
 
-    private mutating func searchOrder(key: Int, region: RegionRank?) {
+    private mutating func searchLinearization(key: Int, region: RegionRank?) {
         let steps = self.builder.register.steps
         // The region's log order is nearly always a linearization, and is found quickly.
         let byLog = self.builder.stepsByLog
@@ -135,8 +135,8 @@ struct LinearizabilityCheck {
             }
             var shrinking = CounterexampleShrinker(steps, self.plan)
             shrinking.run()
-            var lines = shrinking.steps.map { self.file.text($0) }
-            if shrinking.isCut { lines.insert("(earlier operations do not matter)", at: 0) }
+            var lines = shrinking.steps.map { self.history.describeStep($0) }
+            if shrinking.isStartTrimmed { lines.insert("(earlier operations do not matter)", at: 0) }
             let summary = "these operations are not linearizable"
             self.recordViolation(key: key, region: region, Counterexample(summary, lines))
         }
@@ -144,14 +144,14 @@ struct LinearizabilityCheck {
 
     private mutating func recordInconclusive(key: Int, region: RegionRank?, reason why: String) {
         self.undecided += 1
-        self.firstUnknown = self.firstUnknown ?? "\(self.locationText(key: key, region: region)): \(why)"
+        self.firstUnknown = self.firstUnknown ?? "\(self.formatKeyAndRegion(key: key, region: region)): \(why)"
     }
 
     private mutating func recordViolation(key: Int, region: RegionRank?, _ found: Counterexample) {
-        self.result.recordViolation("\(self.locationText(key: key, region: region)): \(found.summary)", found.lines)
+        self.result.recordViolation("\(self.formatKeyAndRegion(key: key, region: region)): \(found.summary)", details: found.lines)
     }
 
-    private func locationText(key: Int, region: RegionRank?) -> String {
-        self.file.text(key) + (region.map { " in \(self.file.names.display(region: $0))" } ?? "")
+    private func formatKeyAndRegion(key: Int, region: RegionRank?) -> String {
+        self.history.formatKey(key) + (region.map { " in \(self.history.names.displayName(region: $0))" } ?? "")
     }
 }

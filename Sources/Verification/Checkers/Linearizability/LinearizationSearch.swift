@@ -8,14 +8,14 @@ import History
 /// hashes, updated with each step, instead of bit sets. Steps that nobody knows to have happened
 /// have no end in the list and may be left out.
 struct LinearizationSearch {
-    enum Conclusion: Equatable {
+    enum SearchResult: Equatable {
         case valid
         case invalid
         case unknown(String)
     }
 
     /// A choice, with the point at which to resume after backtracking.
-    private struct Choice {
+    private struct ChoicePoint {
         var step: Int32
         var state: RegisterState
         /// For an optional step, the end event that blocked the search; otherwise zero.
@@ -23,7 +23,7 @@ struct LinearizationSearch {
         /// Which kind of option comes next.
         var alternative = 0
         /// The step changed nothing, so no alternative needs to be tried.
-        var isIdle = false
+        var isNoOp = false
     }
 
     private let steps: [RegisterStep]
@@ -35,7 +35,7 @@ struct LinearizationSearch {
     private var deletes: [Int32] = []
     private var deletesTaken = 0
     /// Deletes with unknown outcomes that require a specific version, by version and in call order.
-    private var itemDeletes: [WriteName: [Int32]] = [:]
+    private var itemDeletes: [InternedWriteID: [Int32]] = [:]
     /// Unobserved puts with unknown outcomes, which are interchangeable and tried in call order.
     ///
     /// They can only explain that some item existed, or that a specific one did not.
@@ -44,8 +44,8 @@ struct LinearizationSearch {
     private let isPut: [Bool]
     private let hasExclusions: Bool
     /// For each step, whether it can be taken greedily wherever it changes nothing.
-    private let mayIdle: [Bool]
-    private let blocks: StepBlocks
+    private let canBeNoOp: [Bool]
+    private let blocks: WriteChainBlocks
     private var isTaken: [Bool]
 
     init(_ steps: [RegisterStep]) {
@@ -61,11 +61,11 @@ struct LinearizationSearch {
             guard !step.isRequired, fits else { return false }
             return step.effect.written.map { !named.contains($0) } ?? false
         }
-        self.mayIdle = steps.map {
+        self.canBeNoOp = steps.map {
             $0.isRequired
                 && ($0.effect == .keep || $0.requirement == .nothing && $0.effect == .clear)
         }
-        self.blocks = StepBlocks(steps)
+        self.blocks = WriteChainBlocks(steps)
         self.hasExclusions = hasExclusions
         var events: [(rank: UInt32, node: Int32)] = []
         events.reserveCapacity(steps.count * 2)
@@ -108,13 +108,13 @@ struct LinearizationSearch {
         from start: RegisterState = .nothing,
         stepsMax: Int,
         configurationsMax: Int
-    ) -> Conclusion {
+    ) -> SearchResult {
         var state = start
-        var seen = ConfigurationSet()
-        var hash = ConfigurationHash()
-        var stack: [Choice] = []
+        var seen = VisitedStateSet()
+        var hash = SearchStateHash()
+        var stack: [ChoicePoint] = []
         var tried = 0
-        self.linearizeNoOps(state, &hash, &stack, &tried)
+        self.linearizeNoOps(in: state, hash: &hash, stack: &stack, tried: &tried)
         var node = self.next[0]
         var alternative = 0
         while self.required > 0 {
@@ -122,15 +122,15 @@ struct LinearizationSearch {
             guard tried <= stepsMax else {
                 return .unknown("the search reached its limit of \(stepsMax) steps")
             }
-            var choice: Choice?
+            var choice: ChoicePoint?
             if node & 1 == 1 {
-                if self.mayBegin(node) { choice = Choice(step: node >> 1, state: state) }
+                if self.canStartBlock(at: node) { choice = ChoicePoint(step: node >> 1, state: state) }
             } else {
                 choice = self.nextOptionalStep(in: state, blocked: node, alternative: alternative)
             }
             if let choice, let after = state.applying(self.steps[Int(choice.step)]) {
-                let with = hash.toggled(Int(choice.step))
-                if seen.insert(with, after) {
+                let with = hash.togglingStep(Int(choice.step))
+                if seen.insert(with, state: after) {
                     guard seen.count <= configurationsMax else {
                         return .unknown(
                             "the search reached its limit of \(configurationsMax) configurations"
@@ -139,8 +139,8 @@ struct LinearizationSearch {
                     stack.append(choice)
                     state = after
                     hash = with
-                    self.linearize(Int(choice.step))
-                    self.linearizeNoOps(state, &hash, &stack, &tried)
+                    self.linearizeStep(Int(choice.step))
+                    self.linearizeNoOps(in: state, hash: &hash, stack: &stack, tried: &tried)
                     (node, alternative) = (self.next[0], 0)
                     continue
                 }
@@ -150,8 +150,8 @@ struct LinearizationSearch {
             } else if let choice {
                 alternative = choice.alternative
             } else {
-                // An end that nothing before it explains: the last choice was wrong.
-                guard let wrong = self.backtrack(&hash, &stack) else { return .invalid }
+                // No earlier step explains this end event, so the last choice was wrong.
+                guard let wrong = self.backtrack(hash: &hash, stack: &stack) else { return .invalid }
                 state = wrong.state
                 node = wrong.blocked > 0 ? wrong.blocked : self.next[Int(wrong.step) * 2 + 1]
                 alternative = wrong.alternative
@@ -164,9 +164,9 @@ struct LinearizationSearch {
     ///
     /// Steps outside the block follow all of it, so none may end before the block's last step
     /// begins.
-    private func mayBegin(_ node: Int32) -> Bool {
+    private func canStartBlock(at node: Int32) -> Bool {
         let index = Int(node >> 1)
-        guard let begins = self.blocks.latestCall(head: index) else { return true }
+        guard let begins = self.blocks.latestInvocation(inBlock: index) else { return true }
         var other = self.next[Int(node)]
         var hops = 0
         while other >= 0, hops < 256 {
@@ -174,7 +174,7 @@ struct LinearizationSearch {
             if other & 1 == 0 {
                 let step = Int(other - 2) >> 1
                 guard self.steps[step].end < begins else { return true }
-                if self.blocks.isOutside(step, head: index) { return false }
+                if self.blocks.isStep(step, outsideBlock: index) { return false }
             }
             other = self.next[Int(other)]
         }
@@ -185,20 +185,20 @@ struct LinearizationSearch {
     ///
     /// That is never wrong: in any order in which one comes later, it may come now instead.
     private mutating func linearizeNoOps(
-        _ state: RegisterState,
-        _ hash: inout ConfigurationHash,
-        _ stack: inout [Choice],
-        _ tried: inout Int
+        in state: RegisterState,
+        hash: inout SearchStateHash,
+        stack: inout [ChoicePoint],
+        tried: inout Int
     ) {
         var node = self.next[0]
         while node >= 0, node & 1 == 1 {
             tried += 1
             let index = Int(node >> 1)
             let following = self.next[Int(node)]
-            if self.mayIdle[index], state.applying(self.steps[index]) == state {
-                stack.append(Choice(step: Int32(index), state: state, isIdle: true))
-                hash = hash.toggled(index)
-                self.linearize(index)
+            if self.canBeNoOp[index], state.applying(self.steps[index]) == state {
+                stack.append(ChoicePoint(step: Int32(index), state: state, isNoOp: true))
+                hash = hash.togglingStep(index)
+                self.linearizeStep(index)
                 // The removed end may have blocked other steps, so continue the scan past it.
                 node = following == Int32(index * 2 + 2) ? self.next[0] : following
             } else {
@@ -209,13 +209,13 @@ struct LinearizationSearch {
 
     /// Undoes the last choice and the no-op steps that followed it.
     private mutating func backtrack(
-        _ hash: inout ConfigurationHash,
-        _ stack: inout [Choice]
-    ) -> Choice? {
+        hash: inout SearchStateHash,
+        stack: inout [ChoicePoint]
+    ) -> ChoicePoint? {
         while let choice = stack.popLast() {
-            hash = hash.toggled(Int(choice.step))
+            hash = hash.togglingStep(Int(choice.step))
             self.revertStep(Int(choice.step))
-            if !choice.isIdle { return choice }
+            if !choice.isNoOp { return choice }
         }
         return nil
     }
@@ -225,9 +225,9 @@ struct LinearizationSearch {
         in state: RegisterState,
         blocked node: Int32,
         alternative: Int
-    ) -> Choice? {
+    ) -> ChoicePoint? {
         let end = self.steps[Int(node - 2) >> 1].end
-        var choice = Choice(step: -1, state: state, blocked: node)
+        var choice = ChoicePoint(step: -1, state: state, blocked: node)
         let mayDelete = state != .nothing
         if alternative == 0, mayDelete, self.deletesTaken < self.deletes.count {
             choice.step = self.deletes[self.deletesTaken]
@@ -255,7 +255,7 @@ struct LinearizationSearch {
     }
 
     /// Updates the number of interchangeable puts or deletes taken.
-    private mutating func adjustTakenCount(for index: Int, by change: Int) {
+    private mutating func adjustLinearizedCount(for index: Int, by change: Int) {
         if self.isPut[index] {
             self.putsTaken += change
         } else if self.steps[index].requirement.item == nil {
@@ -263,32 +263,32 @@ struct LinearizationSearch {
         }
     }
 
-    private mutating func linearize(_ index: Int) {
+    private mutating func linearizeStep(_ index: Int) {
         self.isTaken[index] = true
-        if self.isOptionalStep(index) { return self.adjustTakenCount(for: index, by: 1) }
-        self.unlink(index * 2 + 1)
+        if self.isOptionalStep(index) { return self.adjustLinearizedCount(for: index, by: 1) }
+        self.unlinkEvent(index * 2 + 1)
         guard self.steps[index].isRequired else { return }
-        self.unlink(index * 2 + 2)
+        self.unlinkEvent(index * 2 + 2)
         self.required -= 1
     }
 
     private mutating func revertStep(_ index: Int) {
         self.isTaken[index] = false
-        if self.isOptionalStep(index) { return self.adjustTakenCount(for: index, by: -1) }
+        if self.isOptionalStep(index) { return self.adjustLinearizedCount(for: index, by: -1) }
         if self.steps[index].isRequired {
-            self.relink(index * 2 + 2)
+            self.relinkEvent(index * 2 + 2)
             self.required += 1
         }
-        self.relink(index * 2 + 1)
+        self.relinkEvent(index * 2 + 1)
     }
 
-    private mutating func unlink(_ node: Int) {
+    private mutating func unlinkEvent(_ node: Int) {
         let (before, after) = (self.previous[node], self.next[node])
         self.next[Int(before)] = after
         if after >= 0 { self.previous[Int(after)] = before }
     }
 
-    private mutating func relink(_ node: Int) {
+    private mutating func relinkEvent(_ node: Int) {
         let (before, after) = (self.previous[node], self.next[node])
         self.next[Int(before)] = Int32(node)
         if after >= 0 { self.previous[Int(after)] = Int32(node) }
@@ -296,18 +296,18 @@ struct LinearizationSearch {
 }
 
 /// Which steps were taken, as two independent sums of per-step random words (Zobrist hashing).
-struct ConfigurationHash: Equatable {
+struct SearchStateHash: Equatable {
     private(set) var low: UInt64 = 0
     private(set) var high: UInt64 = 0
 
-    func toggled(_ index: Int) -> ConfigurationHash {
+    func togglingStep(_ index: Int) -> SearchStateHash {
         var hash = self
-        hash.low ^= Self.mixed(UInt64(index) &+ 0x51_7C_C1_B7_27_22_0A_95)
-        hash.high ^= Self.mixed(UInt64(index) &+ 0xA0_76_1D_64_78_BD_64_2F)
+        hash.low ^= Self.mixBits(UInt64(index) &+ 0x51_7C_C1_B7_27_22_0A_95)
+        hash.high ^= Self.mixBits(UInt64(index) &+ 0xA0_76_1D_64_78_BD_64_2F)
         return hash
     }
 
-    static func mixed(_ word: UInt64) -> UInt64 {
+    static func mixBits(_ word: UInt64) -> UInt64 {
         var mixed = word &* 0x9E37_79B9_7F4A_7C15
         mixed = (mixed ^ (mixed >> 30)) &* 0xBF58_476D_1CE4_E5B9
         mixed = (mixed ^ (mixed >> 27)) &* 0x94D0_49BB_1331_11EB
@@ -315,16 +315,16 @@ struct ConfigurationHash: Equatable {
     }
 }
 
-/// Configurations tried, by open addressing.
-private struct ConfigurationSet {
+/// An open-addressing hash set of the configurations that the search has tried.
+private struct VisitedStateSet {
     private var slots = [(low: UInt64, high: UInt64)](repeating: (0, 0), count: 256)
     private(set) var count = 0
 
     /// Inserts a configuration and returns whether it is new.
-    mutating func insert(_ hash: ConfigurationHash, _ state: RegisterState) -> Bool {
-        let low = hash.low ^ ConfigurationHash.mixed(state.code &+ 0x6A09_E667_F3BC_C908)
+    mutating func insert(_ hash: SearchStateHash, state: RegisterState) -> Bool {
+        let low = hash.low ^ SearchStateHash.mixBits(state.code &+ 0x6A09_E667_F3BC_C908)
         // Never zero, which marks a free slot.
-        let high = (hash.high ^ ConfigurationHash.mixed(state.code &+ 0xBB67_AE85_84CA_A73B)) | 1
+        let high = (hash.high ^ SearchStateHash.mixBits(state.code &+ 0xBB67_AE85_84CA_A73B)) | 1
         guard self.insertSlot(low: low, high: high) else { return false }
         self.count += 1
         if self.count * 2 > self.slots.count { self.grow() }

@@ -20,7 +20,7 @@ struct RegionIncarnations {
     }
 
     /// The range of a partition's apply records in event order.
-    private struct Span {
+    private struct PartitionLifetime {
         var partition: UInt64
         var first: UInt32
         /// The position at which the log last grew, ignoring repeats from lagging replicas.
@@ -34,49 +34,49 @@ struct RegionIncarnations {
             self.sequence = record.sequence
         }
 
-        func isAfter(_ other: Span) -> Bool {
+        func isAfter(_ other: PartitionLifetime) -> Bool {
             self.partition > other.partition && self.first > other.last
         }
     }
 
-    private let file: HistoryIndex
+    private let history: HistoryIndex
     /// The spans of regions that left a table and rejoined, computed on first use.
-    private var spans: [TableReplica: [Span]]?
+    private var spans: [TableReplica: [PartitionLifetime]]?
 
-    init(_ file: HistoryIndex) { self.file = file }
+    init(_ history: HistoryIndex) { self.history = history }
 
     /// Groups a region's operations on a key by incarnation.
     ///
     /// A write belongs to the incarnation of its apply record, and any other operation to the span
     /// that contains it. Operations between two incarnations, or after the last one that has the
     /// key, cannot be attributed and are omitted.
-    mutating func split(key: Int, in region: RegionRank, rows: [UInt32]) -> [RegionIncarnation] {
-        let known = self.spans ?? self.computeSpans()
+    mutating func groupByIncarnation(key: Int, in region: RegionRank, rows: [UInt32]) -> [RegionIncarnation] {
+        let known = self.spans ?? self.computeLifetimes()
         self.spans = known
-        let table = self.file.names.tableNumber(of: KeyName(UInt32(key)))
+        let table = self.history.names.tableNumber(of: InternedKey(UInt32(key)))
         let all = known[TableReplica(region: region, table: table)] ?? []
-        let applied = self.file.evidence.applied
-        var spans: [Span] = []
-        for row in self.file.applied[key] where applied[Int(row)].region == region {
+        let applied = self.history.evidence.applied
+        var spans: [PartitionLifetime] = []
+        for row in self.history.applied[key] where applied[Int(row)].region == region {
             let partition = applied[Int(row)].partition
             guard !spans.contains(where: { $0.partition == partition }) else { continue }
             spans += all.filter { $0.partition == partition }
         }
         let isOver = spans.last.map { end in all.contains { $0.isAfter(end) } } ?? false
         guard isOver || spans.count > 1 else { return [RegionIncarnation(partition: nil, rows: rows)] }
-        return self.assign(rows, key: key, region: region, to: spans, isOver: isOver)
+        return self.assignOperations(rows, key: key, region: region, to: spans, isOver: isOver)
     }
 
-    private func assign(
+    private func assignOperations(
         _ rows: [UInt32],
         key: Int,
         region: RegionRank,
-        to spans: [Span],
+        to spans: [PartitionLifetime],
         isOver: Bool
     ) -> [RegionIncarnation] {
-        let applied = self.file.evidence.applied
-        var homes: [WriteName: UInt64] = [:]
-        for row in self.file.applied[key] {
+        let applied = self.history.evidence.applied
+        var homes: [InternedWriteID: UInt64] = [:]
+        for row in self.history.applied[key] {
             let record = applied[Int(row)]
             guard record.region == region, record.timestamp.region == region,
                 let write = record.write.name, homes[write] == nil
@@ -85,7 +85,7 @@ struct RegionIncarnations {
         }
         var incarnations = spans.map { RegionIncarnation(partition: $0.partition, rows: []) }
         for row in rows {
-            let operation = self.file.operation(row)
+            let operation = self.history.operationAtRow(row)
             let home = operation.write.flatMap { homes[$0] }
             let incarnation = spans.indices.first { index in
                 if let home { return spans[index].partition == home }
@@ -98,16 +98,16 @@ struct RegionIncarnations {
         return incarnations.filter { !$0.rows.isEmpty }
     }
 
-    private func computeSpans() -> [TableReplica: [Span]] {
+    private func computeLifetimes() -> [TableReplica: [PartitionLifetime]] {
         let homes = self.rejoinedReplicas()
-        var spans: [TableReplica: [Span]] = [:]
+        var spans: [TableReplica: [PartitionLifetime]] = [:]
         guard !homes.isEmpty else { return spans }
-        for record in self.file.evidence.applied {
-            let home = self.replica(of: record)
+        for record in self.history.evidence.applied {
+            let home = self.tableReplica(of: record)
             guard homes.contains(home) else { continue }
             let index = spans[home]?.firstIndex { $0.partition == record.partition }
             guard let index else {
-                spans[home, default: []].append(Span(record))
+                spans[home, default: []].append(PartitionLifetime(record))
                 continue
             }
             guard record.sequence > spans[home]![index].sequence else { continue }
@@ -119,24 +119,24 @@ struct RegionIncarnations {
 
     /// Returns the replicas in which some key has been in more than one partition.
     private func rejoinedReplicas() -> Set<TableReplica> {
-        let applied = self.file.evidence.applied
+        let applied = self.history.evidence.applied
         var found: Set<TableReplica> = []
         var partitions: [(region: RegionRank, partition: UInt64)] = []
-        for key in 0..<self.file.keyCount {
+        for key in 0..<self.history.keyCount {
             partitions.removeAll(keepingCapacity: true)
-            for row in self.file.applied[key] {
+            for row in self.history.applied[key] {
                 let record = applied[Int(row)]
                 let known = partitions.first { $0.region == record.region }
                 if known == nil { partitions.append((record.region, record.partition)) }
                 if let known, known.partition != record.partition {
-                    found.insert(self.replica(of: record))
+                    found.insert(self.tableReplica(of: record))
                 }
             }
         }
         return found
     }
 
-    private func replica(of record: AppliedRecord) -> TableReplica {
-        TableReplica(region: record.region, table: self.file.names.tableNumber(of: record.key))
+    private func tableReplica(of record: AppliedRecord) -> TableReplica {
+        TableReplica(region: record.region, table: self.history.names.tableNumber(of: record.key))
     }
 }

@@ -9,11 +9,11 @@ struct RegisterState: Equatable {
     static let anything = RegisterState(code: .max)
 
     private init(code: UInt64) { self.code = code }
-    private init(_ write: WriteName) { self.code = UInt64(write.number) + 1 }
+    private init(_ write: InternedWriteID) { self.code = UInt64(write.number) + 1 }
 
     /// The item that it holds, if that is known.
-    var item: WriteName? {
-        self == .nothing || self == .anything ? nil : WriteName(UInt32(self.code - 1))
+    var item: InternedWriteID? {
+        self == .nothing || self == .anything ? nil : InternedWriteID(UInt32(self.code - 1))
     }
 
     /// Returns the state after a step, or nil if the step's precondition fails.

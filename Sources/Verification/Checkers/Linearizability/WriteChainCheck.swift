@@ -13,23 +13,23 @@ struct WriteChainCheck {
     enum Conclusion {
         case valid
         case invalid(Counterexample)
-        /// Neither a witness nor a contradiction: search.
+        /// The check found neither a witness nor a contradiction, so a full search is needed.
         case open
     }
 
-    private let file: HistoryIndex
-    private let builder: RegisterBuilder
+    private let history: HistoryIndex
+    private let builder: RegisterHistoryBuilder
     private let steps: [RegisterStep]
     /// By step: the write that replaced it, and its readers as a list.
     private var successors: [Int32]
     private var firstReaders: [Int32]
     private var nextReaders: [Int32]
-    /// Steps in an order that chains and zones suggest, and the number of each block.
-    private var blocks: [Block] = []
+    /// The blocks, each of which covers a range of `order`.
+    private var blocks: [StepBlock] = []
     /// The steps of all blocks, end to end.
     private var order: [Int32] = []
 
-    private struct Block {
+    private struct StepBlock {
         var range: Range<Int>
         /// The step that ended first, and the one that began last.
         var first: Int32
@@ -45,8 +45,8 @@ struct WriteChainCheck {
         var isForward: Bool { self.ends < self.begins }
     }
 
-    init(_ file: HistoryIndex, _ builder: RegisterBuilder) {
-        self.file = file
+    init(_ history: HistoryIndex, _ builder: RegisterHistoryBuilder) {
+        self.history = history
         self.builder = builder
         self.steps = builder.register.steps
         self.successors = [Int32](repeating: -1, count: self.steps.count)
@@ -55,7 +55,7 @@ struct WriteChainCheck {
     }
 
     mutating func run() -> Conclusion {
-        if let problem = self.linkSteps() ?? self.makeBlocks() ?? self.findOverlap() {
+        if let problem = self.linkStepsToWriters() ?? self.groupStepsIntoBlocks() ?? self.findOverlappingBlocks() {
             return .invalid(problem)
         }
         return self.verifyOrder() ? .valid : .open
@@ -64,10 +64,10 @@ struct WriteChainCheck {
     // MARK: Chains
 
     /// Links each step to the version that it saw, and detects lost updates.
-    private mutating func linkSteps() -> Counterexample? {
+    private mutating func linkStepsToWriters() -> Counterexample? {
         for index in self.steps.indices.reversed() where self.steps[index].isRequired {
             guard let write = self.steps[index].requirement.item,
-                let maker = self.builder.slot(of: write)
+                let maker = self.builder.stepIndex(of: write)
             else { continue }
             if self.steps[index].effect == .keep {
                 self.nextReaders[index] = self.firstReaders[maker]
@@ -75,10 +75,10 @@ struct WriteChainCheck {
             } else if self.successors[maker] < 0 {
                 self.successors[maker] = Int32(index)
             } else {
-                let name = self.file.names.display(write)
-                return self.counterexample(
+                let name = self.history.names.displayName(write)
+                return self.makeCounterexample(
                     "lost update: two writes replaced \(name)",
-                    [Int32(maker), Int32(index), self.successors[maker]]
+                    steps: [Int32(maker), Int32(index), self.successors[maker]]
                 )
             }
         }
@@ -87,7 +87,7 @@ struct WriteChainCheck {
 
     /// Walks each chain from its head; within a block every step must be able to follow those
     /// before it.
-    private mutating func makeBlocks() -> Counterexample? {
+    private mutating func groupStepsIntoBlocks() -> Counterexample? {
         for index in self.steps.indices where self.steps[index].isRequired {
             if self.steps[index].requirement.item != nil { continue }
             if let problem = self.makeBlock(from: index) { return problem }
@@ -105,7 +105,7 @@ struct WriteChainCheck {
             cycle.append(next)
             next = self.successors[Int(next)]
         }
-        return self.counterexample("writes replaced one another in a cycle", cycle)
+        return self.makeCounterexample("writes replaced one another in a cycle", steps: cycle)
     }
 
     private mutating func makeBlock(from head: Int) -> Counterexample? {
@@ -136,7 +136,7 @@ struct WriteChainCheck {
     ) -> Counterexample? {
         let step = self.steps[Int(index)]
         if step.end < begun.rank {
-            return self.outOfOrder(early: begun.step, late: index)
+            return self.makeOrderViolation(early: begun.step, late: index)
         }
         if step.call > begun.rank { begun = (step.call, index) }
         self.order.append(index)
@@ -144,7 +144,7 @@ struct WriteChainCheck {
     }
 
     private mutating func closeBlock(from start: Int) {
-        var block = Block(
+        var block = StepBlock(
             range: start..<self.order.count,
             first: self.order[start],
             last: self.order[start],
@@ -162,58 +162,58 @@ struct WriteChainCheck {
     }
 
     /// Builds the counterexample for a step that ended before its predecessor in the chain began.
-    private func outOfOrder(early: Int32, late: Int32) -> Counterexample {
+    private func makeOrderViolation(early: Int32, late: Int32) -> Counterexample {
         let (before, after) = (self.steps[Int(early)], self.steps[Int(late)])
-        let maker = self.version(of: early)
+        let maker = self.writerStep(of: early)
         var lines = [maker, early, late]
         let summary: String
         if before.effect == .keep {
-            summary = "stale read: it began after \(self.name(of: late)) had replaced what it saw"
-            lines += self.chain(from: maker, to: self.version(of: late))
+            summary = "stale read: it began after \(self.versionName(of: late)) had replaced what it saw"
+            lines += self.stepsInChain(from: maker, to: self.writerStep(of: late))
         } else if after.effect == .keep {
-            summary = "a read saw \(self.name(of: early)) before that write began"
+            summary = "a read saw \(self.versionName(of: early)) before that write began"
         } else {
-            summary = "\(self.name(of: late)) replaced a write that began after it had ended"
-            lines += self.chain(from: maker, to: self.version(of: late))
+            summary = "\(self.versionName(of: late)) replaced a write that began after it had ended"
+            lines += self.stepsInChain(from: maker, to: self.writerStep(of: late))
         }
-        return self.counterexample(summary, lines)
+        return self.makeCounterexample(summary, steps: lines)
     }
 
     // MARK: Zones
 
     /// Two blocks each of which has a step that ended before a step of the other began.
-    private func findOverlap() -> Counterexample? {
+    private func findOverlappingBlocks() -> Counterexample? {
         let forward = self.blocks.indices.filter { self.blocks[$0].isForward }
             .sorted { self.blocks[$0].ends < self.blocks[$1].ends }
         for (left, right) in zip(forward, forward.dropFirst())
         where self.blocks[right].ends < self.blocks[left].begins {
-            return self.conflict(self.blocks[left], self.blocks[right])
+            return self.makeOverlapViolation(self.blocks[left], self.blocks[right])
         }
         for block in self.blocks where !block.isForward && !block.isFloating {
             // The last forward block that was sure to have begun before this one's end.
             let end = forward.partitionPoint { self.blocks[$0].ends < block.begins }
             guard end > 0 else { continue }
             let other = self.blocks[forward[end - 1]]
-            if block.ends < other.begins { return self.conflict(other, block) }
+            if block.ends < other.begins { return self.makeOverlapViolation(other, block) }
         }
         return nil
     }
 
-    private func conflict(_ left: Block, _ right: Block) -> Counterexample {
+    private func makeOverlapViolation(_ left: StepBlock, _ right: StepBlock) -> Counterexample {
         let steps = [left.first, right.last, right.first, left.last]
-        let (one, other) = (self.name(of: left.first), self.name(of: right.first))
-        return self.counterexample(
+        let (one, other) = (self.versionName(of: left.first), self.versionName(of: right.first))
+        return self.makeCounterexample(
             "\(one) came before \(other), and \(other) before \(one): the values they "
                 + "read or replaced allow neither order",
-            steps + steps.map { self.version(of: $0) }
-                + self.chain(from: self.version(of: left.first), to: self.version(of: left.last))
-                + self.chain(from: self.version(of: right.first), to: self.version(of: right.last))
+            steps: steps + steps.map { self.writerStep(of: $0) }
+                + self.stepsInChain(from: self.writerStep(of: left.first), to: self.writerStep(of: left.last))
+                + self.stepsInChain(from: self.writerStep(of: right.first), to: self.writerStep(of: right.last))
         )
     }
 
     // MARK: The witness
 
-    /// Whether the suggested order is a linear order: the states fit, and real time.
+    /// Replays the suggested order and returns whether it respects preconditions and real time.
     private func verifyOrder() -> Bool {
         let sorted = self.blocks.indices.sorted { left, right in
             let (left, right) = (self.blocks[left], self.blocks[right])
@@ -248,25 +248,26 @@ struct WriteChainCheck {
     // MARK: Text
 
     /// The step whose version this step saw or made.
-    private func version(of index: Int32) -> Int32 {
+    private func writerStep(of index: Int32) -> Int32 {
         guard self.steps[Int(index)].effect == .keep,
             let write = self.steps[Int(index)].requirement.item,
-            let maker = self.builder.slot(of: write)
+            let maker = self.builder.stepIndex(of: write)
         else { return index }
         return Int32(maker)
     }
 
-    private func name(of index: Int32) -> String {
-        let maker = self.version(of: index)
+    private func versionName(of index: Int32) -> String {
+        let maker = self.writerStep(of: index)
         switch self.steps[Int(maker)].effect {
-        case .set(let write): return self.file.names.display(write)
+        case .set(let write): return self.history.names.displayName(write)
         case .clear: return "the delete"
         case .keep: return "the absent item"
         }
     }
 
-    /// The writes between two of one chain, without the ends; nothing if there are many.
-    private func chain(from start: Int32, to end: Int32) -> [Int32] {
+    /// Returns a chain's writes from `start` up to but excluding `end`, or none if there are more
+    /// than four.
+    private func stepsInChain(from start: Int32, to end: Int32) -> [Int32] {
         var found: [Int32] = []
         var next = start
         while next >= 0, next != end, found.count < 4 {
@@ -276,9 +277,9 @@ struct WriteChainCheck {
         return next == end ? found : []
     }
 
-    private func counterexample(_ summary: String, _ steps: [Int32]) -> Counterexample {
+    private func makeCounterexample(_ summary: String, steps: [Int32]) -> Counterexample {
         let unique = Set(steps).filter { $0 >= 0 }
             .sorted { (self.steps[Int($0)].call, $0) < (self.steps[Int($1)].call, $1) }
-        return Counterexample(summary, unique.map { self.file.text(self.steps[Int($0)]) })
+        return Counterexample(summary, unique.map { self.history.describeStep(self.steps[Int($0)]) })
     }
 }

@@ -1,29 +1,29 @@
 import History
 
 /// Converts Query and Scan pages into reads of single items.
-extension Evidence {
+extension CheckerInput {
     /// The limit on reads of absent items, which repeated full scans would otherwise multiply.
     private static let absencesMax = 4_000_000
 
     /// Adds a read for each row that names its write, and for each item that a complete, strongly
     /// consistent query or scan did not return.
-    mutating func addReads(of walks: [PaginatedRead], _ directory: KeyDirectory, _ names: HistoryNames) {
-        var reads: [Operation] = []
+    mutating func addItemReads(of walks: [PaginatedRead], directory: TableKeyIndex, names: HistoryStringTable) {
+        var reads: [HistoryOperation] = []
         for page in self.pages.pages where page.isReceived {
             for row in self.pages.rows[page.rows] where row.write != .unknown {
-                reads.append(Operation(page, row.key, row.write))
+                reads.append(HistoryOperation(page, row.key, row.write))
             }
         }
-        self.addAbsences(of: walks, directory, names, to: &reads)
+        self.addAbsentItemReads(of: walks, directory: directory, names: names, to: &reads)
         reads.sort { ($0.invoked, $0.key) < ($1.invoked, $1.key) }
-        self.merge(reads)
+        self.mergeOperations(reads)
     }
 
-    private func addAbsences(
+    private func addAbsentItemReads(
         of walks: [PaginatedRead],
-        _ directory: KeyDirectory,
-        _ names: HistoryNames,
-        to reads: inout [Operation]
+        directory: TableKeyIndex,
+        names: HistoryStringTable,
+        to reads: inout [HistoryOperation]
     ) {
         var isWritten = [Bool](repeating: false, count: names.keyCount)
         for operation in self.operations where operation.mayHaveWritten {
@@ -36,14 +36,14 @@ extension Evidence {
             guard request.isConsistent, request.index == nil, request.filter == nil,
                 !request.isPartial
             else { continue }
-            let bounds = RowBounds(request, names)
+            let bounds = KeyConditionBounds(request, names)
             let shown = Set(self.pages.rows(of: walk).map(\.key))
-            for key in directory.keys(for: request, names)
+            for key in directory.candidateKeys(for: request, names: names)
             where left > 0 && isWritten[Int(key.number)] && !shown.contains(key)
-                && bounds.contains(directory.text(of: key)) == true
+                && bounds.contains(directory.parsedKey(of: key)) == true
             {
                 left -= 1
-                var read = Operation(first, key, .nothing)
+                var read = HistoryOperation(first, key, .nothing)
                 read.invoked = walk.begins
                 read.returned = walk.ends
                 read.invokedAt = walk.pages.map { self.pages.pages[$0].request.time }.min() ?? 0
@@ -54,9 +54,9 @@ extension Evidence {
     }
 }
 
-extension Operation {
+extension HistoryOperation {
     /// A read of one item by a page.
-    fileprivate init(_ page: PageLog.Page, _ key: KeyName, _ seen: ObservedValue) {
+    fileprivate init(_ page: QueryPageLog.Page, _ key: InternedKey, _ seen: ObservedValue) {
         self.init(
             id: page.request.id,
             invokedAt: page.request.time,
@@ -83,43 +83,43 @@ extension HistoryIndex {
     func isQuiescent(_ walk: PaginatedRead) -> Bool {
         let table = self.evidence.pages.pages[walk.pages[0]].request.table
         guard self.groups[table.number] == nil else { return false }
-        guard let settled = self.evidence.pages.settled.last(where: { $0.rank < walk.begins })
+        guard let settled = self.evidence.pages.quiescentTimes.last(where: { $0.rank < walk.begins })
         else { return false }
         return self.lastChange < settled.rank
     }
 
-    func text(_ page: PageLog.Page) -> String {
+    func describePage(_ page: QueryPageLog.Page) -> String {
         let request = page.request
-        let span = self.intervalText(from: request.time, until: page.respondedAt)
+        let span = self.formatInterval(from: request.time, until: page.respondedAt)
         var text =
-            "\(span) \(self.names.display(region: request.region)) client \(request.client): "
+            "\(span) \(self.names.displayName(region: request.region)) client \(request.client): "
         text += (request.isConsistent ? "strong " : "") + (request.isBackward ? "backward " : "")
         text += request.prefix == nil ? "scan" : "query"
-        text += " of \(self.names.display(request.table))"
-        if let index = request.index { text += " by \(self.names.display(index))" }
-        if let prefix = request.prefix { text += ", \(self.names.display(prefix))" }
+        text += " of \(self.names.displayName(request.table))"
+        if let index = request.index { text += " by \(self.names.displayName(index))" }
+        if let prefix = request.prefix { text += ", \(self.names.displayName(prefix))" }
         if let range = request.range {
-            text += " \(range.relation.rawValue) \(self.names.display(range.from))"
-            if let to = range.to { text += " and \(self.names.display(to))" }
+            text += " \(range.relation.rawValue) \(self.names.displayName(range.from))"
+            if let to = range.to { text += " and \(self.names.displayName(to))" }
         }
         if let segment = request.segment { text += ", segment \(segment.number)/\(segment.count)" }
         if let filter = request.filter {
-            text += ", only writes with \(self.names.display(filter))"
+            text += ", only writes with \(self.names.displayName(filter))"
         }
         if let limit = request.limit { text += ", limit \(limit)" }
-        if let after = request.after { text += ", after \(self.names.display(after))" }
-        return text + " → " + self.rowsText(of: page)
+        if let after = request.after { text += ", after \(self.names.displayName(after))" }
+        return text + " → " + self.describeRows(of: page)
     }
 
-    private func rowsText(of page: PageLog.Page) -> String {
+    private func describeRows(of page: QueryPageLog.Page) -> String {
         let rows = self.evidence.pages.rows[page.rows]
         var shown = rows.prefix(8).map { row in
-            self.names.display(key: row.key)
-                + (row.write.name.map { " (\(self.names.display($0)))" } ?? "")
+            self.names.displayName(key: row.key)
+                + (row.write.name.map { " (\(self.names.displayName($0)))" } ?? "")
         }
         if rows.count > 8 { shown.append("… \(rows.count) rows") }
         if rows.isEmpty { shown.append("no rows") }
-        let end = page.last.map { "more after \(self.names.display($0))" } ?? "the end"
+        let end = page.lastEvaluatedKey.map { "more after \(self.names.displayName($0))" } ?? "the end"
         return shown.joined(separator: ", ") + "; " + end
     }
 }

@@ -21,7 +21,7 @@ struct PaginatedRead {
         self.ends = walks.map(\.ends).max() ?? 0
     }
 
-    init(_ pages: [Int], isComplete: Bool, _ log: PageLog) {
+    init(_ pages: [Int], isComplete: Bool, _ log: QueryPageLog) {
         self.pages = pages
         self.isComplete = isComplete
         self.isSegment = log.pages[pages[0]].request.segment != nil
@@ -36,7 +36,7 @@ extension PageRequest {
     var withoutPaging: PageRequest {
         var walk = self
         (walk.id, walk.client, walk.time) = (0, 0, 0)
-        (walk.order, walk.limit, walk.after) = (TextName(0), nil, nil)
+        (walk.keyTypes, walk.limit, walk.after) = (InternedString(0), nil, nil)
         return walk
     }
 
@@ -44,7 +44,7 @@ extension PageRequest {
     /// options.
     var normalizedQuery: PageRequest {
         var query = self.withoutPaging
-        query.order = self.order
+        query.keyTypes = self.keyTypes
         (query.region, query.segment) = (0, nil)
         (query.isPartial, query.isBackward, query.isConsistent) = (false, false, false)
         return query
@@ -56,11 +56,11 @@ extension PageRequest {
 /// A page that begins where an earlier page of the same query ended continues it, even for another
 /// client. Page boundaries are positions in one order, so the pages have no overlap and no gap.
 struct PaginatedReadFinder {
-    private(set) var walks: [PaginatedRead] = []
+    private(set) var reads: [PaginatedRead] = []
     /// By page: the one before it.
     private(set) var previous: [Int?]
 
-    init(_ log: PageLog) {
+    init(_ log: QueryPageLog) {
         self.previous = [Int?](repeating: nil, count: log.pages.count)
         var events: [(rank: UInt32, page: Int, isEnd: Bool)] = []
         for (number, page) in log.pages.enumerated() where page.isReceived {
@@ -74,7 +74,7 @@ struct PaginatedReadFinder {
         for event in events {
             let page = log.pages[event.page]
             var query = page.request.withoutPaging
-            query.after = event.isEnd ? page.last : page.request.after
+            query.after = event.isEnd ? page.lastEvaluatedKey : page.request.after
             guard query.after != nil else { continue }
             if event.isEnd {
                 ends[query] = event.page
@@ -92,21 +92,21 @@ struct PaginatedReadFinder {
             }
             pages.reverse()
             let isFirst = log.pages[pages[0]].request.after == nil
-            self.walks.append(PaginatedRead(pages, isComplete: isFirst && page.last == nil, log))
+            self.reads.append(PaginatedRead(pages, isComplete: isFirst && page.lastEvaluatedKey == nil, log))
         }
-        self.joinSegments(log)
+        self.joinScanSegments(log)
     }
 
     /// Adds one joined read for each parallel scan whose segments are all complete.
-    private mutating func joinSegments(_ log: PageLog) {
+    private mutating func joinScanSegments(_ log: QueryPageLog) {
         var found: [PageRequest: [UInt64: PaginatedRead]] = [:]
-        for walk in self.walks where walk.isComplete {
+        for walk in self.reads where walk.isComplete {
             var query = log.pages[walk.pages[0]].request.withoutPaging
             guard let segment = query.segment else { continue }
             query.segment = HistoryScanSegment(0, of: segment.count)
             found[query, default: [:]][segment.number] = walk
             guard let all = found[query], all.count == segment.count else { continue }
-            self.walks.append(PaginatedRead(joining: all.sorted { $0.key < $1.key }.map(\.value)))
+            self.reads.append(PaginatedRead(joining: all.sorted { $0.key < $1.key }.map(\.value)))
             found[query] = nil
         }
     }

@@ -7,24 +7,24 @@ import History
 /// eventually consistent page may be stale, unless nothing is in flight. Then a query must return
 /// the same rows in every region, however it is paged.
 struct PaginationCheck {
-    let file: HistoryIndex
-    let log: PageLog
+    let history: HistoryIndex
+    let log: QueryPageLog
     var result = CheckResult(.pages)
-    private var bounds: [PageRequest: RowBounds] = [:]
+    private var bounds: [PageRequest: KeyConditionBounds] = [:]
     private var completeCount = 0
     private var compared = 0
 
-    init(_ file: HistoryIndex) {
-        self.file = file
-        self.log = file.evidence.pages
+    init(_ history: HistoryIndex) {
+        self.history = history
+        self.log = history.evidence.pages
     }
 
     mutating func run() -> CheckResult {
         for number in self.log.pages.indices where self.log.pages[number].isReceived {
-            self.result.judged += 1
+            self.result.checkedCount += 1
             self.checkPage(number)
         }
-        for walk in self.file.walks.walks {
+        for walk in self.history.readFinder.reads {
             self.findDuplicate(in: walk)
             guard walk.isComplete, !walk.isSegment else { continue }
             self.completeCount += 1
@@ -40,44 +40,44 @@ struct PaginationCheck {
 
     // MARK: One page
 
-    mutating func bounds(of request: PageRequest) -> RowBounds {
+    mutating func keyBounds(of request: PageRequest) -> KeyConditionBounds {
         let query = request.normalizedQuery
         if let known = self.bounds[query] { return known }
-        let made = RowBounds(request, self.file.names)
+        let made = KeyConditionBounds(request, self.history.names)
         self.bounds[query] = made
         return made
     }
 
     /// Returns the key that determines a row's position.
-    func key(of row: PageRow) -> KeyText {
-        KeyText(
-            row.indexKey.map { self.file.names.bytes(of: $0) } ?? self.file.names.bytes(of: row.key)
+    func orderingKey(of row: PageRow) -> ParsedItemKey {
+        ParsedItemKey(
+            row.indexKey.map { self.history.names.bytes(of: $0) } ?? self.history.names.bytes(of: row.key)
         )
     }
 
     private mutating func checkPage(_ number: Int) {
         let page = self.log.pages[number]
         if let limit = page.request.limit, page.rows.count > limit {
-            self.recordViolation("a page has more rows than its limit", [number])
+            self.recordViolation("a page has more rows than its limit", pages: [number])
         }
-        if let last = page.last, last == page.request.after {
-            self.recordViolation("a page ends where it began", [number])
+        if let last = page.lastEvaluatedKey, last == page.request.after {
+            self.recordViolation("a page ends where it began", pages: [number])
         }
-        let bounds = self.bounds(of: page.request)
-        var former = self.lastRow(before: number).map { self.key(of: self.log.rows[$0]) }
+        let bounds = self.keyBounds(of: page.request)
+        var former = self.lastRow(before: number).map { self.orderingKey(of: self.log.rows[$0]) }
         for position in page.rows {
             let row = self.log.rows[position]
-            let key = self.key(of: row)
+            let key = self.orderingKey(of: row)
             guard let isInside = bounds.contains(key) else { continue }
             guard isInside else {
-                return self.recordViolation("\(self.name(row)) does not match the request", [number])
+                return self.recordViolation("\(self.describeRow(row)) does not match the request", pages: [number])
             }
             guard page.request.prefix != nil else { continue }
             if let former {
-                let order = bounds.compare(former, key)
+                let order = bounds.compareSortKeys(former, key)
                 guard page.request.isBackward ? order >= 0 : order <= 0 else {
-                    let pages = [self.file.walks.previous[number], number].compactMap { $0 }
-                    return self.recordViolation("\(self.name(row)) is out of order", pages)
+                    let pages = [self.history.readFinder.previous[number], number].compactMap { $0 }
+                    return self.recordViolation("\(self.describeRow(row)) is out of order", pages: pages)
                 }
             }
             former = key
@@ -86,10 +86,10 @@ struct PaginationCheck {
 
     /// Returns the last row of the preceding pages of the same read.
     private func lastRow(before number: Int) -> Int? {
-        var page = self.file.walks.previous[number]
+        var page = self.history.readFinder.previous[number]
         while let number = page {
             if let last = self.log.pages[number].rows.last { return last }
-            page = self.file.walks.previous[number]
+            page = self.history.readFinder.previous[number]
         }
         return nil
     }
@@ -97,8 +97,8 @@ struct PaginationCheck {
     // MARK: One walk
 
     private struct RowIdentity: Hashable {
-        var key: KeyName
-        var position: TextName?
+        var key: InternedKey
+        var position: InternedString?
     }
 
     private mutating func findDuplicate(in walk: PaginatedRead) {
@@ -108,7 +108,7 @@ struct PaginationCheck {
                 let position = RowIdentity(key: row.key, position: row.indexKey)
                 if let before = seen.updateValue(number, forKey: position) {
                     let pages = before == number ? [number] : [before, number]
-                    return self.recordViolation("\(self.name(row)) was returned twice", pages)
+                    return self.recordViolation("\(self.describeRow(row)) was returned twice", pages: pages)
                 }
             }
         }
@@ -119,8 +119,8 @@ struct PaginationCheck {
     /// Checks that reads with nothing in flight agree across regions, directions and page sizes.
     private mutating func compareQuiescentReads() {
         var first: [PageRequest: (walk: PaginatedRead, rows: [RowIdentity: ObservedValue])] = [:]
-        for walk in self.file.walks.walks where walk.isComplete && !walk.isSegment {
-            guard self.file.isQuiescent(walk) else { continue }
+        for walk in self.history.readFinder.reads where walk.isComplete && !walk.isSegment {
+            guard self.history.isQuiescent(walk) else { continue }
             let request = self.log.pages[walk.pages[0]].request
             guard !request.isPartial else { continue }
             var rows: [RowIdentity: ObservedValue] = [:]
@@ -133,18 +133,18 @@ struct PaginationCheck {
                 continue
             }
             self.compared += 1
-            guard let (key, what) = self.difference(known.rows, rows) else { continue }
+            guard let (key, what) = self.firstDifferingRow(known.rows, rows) else { continue }
             self.recordViolation(
-                "\(self.file.names.display(key)) is \(what), though nothing had changed",
-                known.walk.pages.suffix(3) + walk.pages.suffix(3)
+                "\(self.history.names.displayName(key)) is \(what), though nothing had changed",
+                pages: known.walk.pages.suffix(3) + walk.pages.suffix(3)
             )
         }
     }
 
-    private func difference(
+    private func firstDifferingRow(
         _ one: [RowIdentity: ObservedValue],
         _ other: [RowIdentity: ObservedValue]
-    ) -> (KeyName, String)? {
+    ) -> (InternedKey, String)? {
         let positions = Set(one.keys).union(other.keys).sorted { $0.key < $1.key }
         for position in positions {
             guard let left = one[position], let right = other[position] else {
@@ -160,13 +160,13 @@ struct PaginationCheck {
 
     // MARK: Text
 
-    func name(_ row: PageRow) -> String {
-        let position = row.indexKey.map { " at \(self.file.names.display($0))" } ?? ""
-        return self.file.names.display(row.key) + position
+    func describeRow(_ row: PageRow) -> String {
+        let position = row.indexKey.map { " at \(self.history.names.displayName($0))" } ?? ""
+        return self.history.names.displayName(row.key) + position
     }
 
-    mutating func recordViolation(_ summary: String, _ pages: [Int], _ others: [String] = []) {
-        let lines = pages.suffix(6).map { self.file.text(self.log.pages[$0]) }
-        self.result.recordViolation(summary, others + lines)
+    mutating func recordViolation(_ summary: String, pages: [Int], details others: [String] = []) {
+        let lines = pages.suffix(6).map { self.history.describePage(self.log.pages[$0]) }
+        self.result.recordViolation(summary, details: others + lines)
     }
 }

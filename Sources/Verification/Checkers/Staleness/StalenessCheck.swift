@@ -8,27 +8,27 @@ import History
 /// sweep). Writes of all regions count, so across regions this is the replication lag that readers
 /// see.
 struct StalenessCheck {
-    private let file: HistoryIndex
+    private let history: HistoryIndex
     private let limit: UInt64?
-    private let deletes: DeleteIndex
+    private let deletes: DeletesByKey
     private var result = CheckResult(.staleness)
-    private var strong = Series()
-    private var eventual = Series()
+    private var strong = StalenessSamples()
+    private var eventual = StalenessSamples()
     private var skipped = 0
     private var longest: UInt64 = 0
 
-    private struct Series {
+    private struct StalenessSamples {
         var spans: [UInt64] = []
         var versions: [UInt64] = []
         var stale = 0
 
-        mutating func add(_ span: UInt64, _ versions: Int) {
+        mutating func addSample(staleness span: UInt64, versions: Int) {
             self.spans.append(span)
             self.versions.append(UInt64(versions))
             if versions > 0 { self.stale += 1 }
         }
 
-        func metrics(_ name: String) -> [CheckMetric] {
+        func makeMetrics(prefix name: String) -> [CheckMetric] {
             guard !self.spans.isEmpty else { return [] }
             let spans = self.spans.sorted()
             let versions = self.versions.sorted()
@@ -42,16 +42,16 @@ struct StalenessCheck {
         }
     }
 
-    init(_ file: HistoryIndex, _ plan: CheckPlan) {
-        self.file = file
+    init(_ history: HistoryIndex, _ plan: CheckPlan) {
+        self.history = history
         self.limit = plan.stalenessMax
-        self.deletes = DeleteIndex(file)
+        self.deletes = DeletesByKey(history)
     }
 
     mutating func run() -> CheckResult {
-        for key in 0..<self.file.keyCount { self.measureKey(key) }
-        self.result.judged = self.strong.spans.count + self.eventual.spans.count
-        self.result.metrics = self.strong.metrics("strong") + self.eventual.metrics("eventual")
+        for key in 0..<self.history.keyCount { self.measureStaleness(ofKey: key) }
+        self.result.checkedCount = self.strong.spans.count + self.eventual.spans.count
+        self.result.metrics = self.strong.makeMetrics(prefix: "strong") + self.eventual.makeMetrics(prefix: "eventual")
         if self.skipped > 0 {
             self.result.metrics.append(CheckMetric("reads of unknown versions", self.skipped))
         }
@@ -59,16 +59,16 @@ struct StalenessCheck {
     }
 
     /// Sweeps over a key's write acknowledgements and read invocations in order.
-    private mutating func measureKey(_ key: Int) {
-        let operations = self.file.evidence.operations
+    private mutating func measureStaleness(ofKey key: Int) {
+        let operations = self.history.evidence.operations
         var events: [(rank: UInt32, row: UInt32, isRead: Bool)] = []
         var timestamps: [HistoryTimestamp] = []
-        for row in self.file.operations[key] {
+        for row in self.history.operations[key] {
             let operation = operations[Int(row)]
             guard operation.outcome == .ok else { continue }
             if operation.kind == .get {
                 events.append((operation.invoked, row, true))
-            } else if let timestamp = self.file.timestamp(of: operation) {
+            } else if let timestamp = self.history.timestamp(of: operation) {
                 events.append((operation.returned, row, false))
                 timestamps.append(timestamp)
             }
@@ -76,25 +76,25 @@ struct StalenessCheck {
         guard events.contains(where: \.isRead) else { return }
         events.sort { $0.rank < $1.rank }
         timestamps.sort()
-        var newer = NewerWrites(count: timestamps.count)
+        var newer = NewerWriteCounter(count: timestamps.count)
         for event in events {
             let operation = operations[Int(event.row)]
             if event.isRead {
                 self.measureRead(row: event.row, operation, timestamps: timestamps, newer: newer)
-            } else if let timestamp = self.file.timestamp(of: operation) {
-                newer.add(event.row, at: timestamps.partitionPoint { $0 < timestamp })
+            } else if let timestamp = self.history.timestamp(of: operation) {
+                newer.addWrite(event.row, at: timestamps.partitionPoint { $0 < timestamp })
             }
         }
     }
 
     private mutating func measureRead(
         row: UInt32,
-        _ read: Operation,
+        _ read: HistoryOperation,
         timestamps: [HistoryTimestamp],
-        newer: NewerWrites
+        newer: NewerWriteCounter
     ) {
         var position = timestamps.count
-        if let timestamp = read.timestamp ?? read.seen.name.flatMap({ self.file.timestamp(of: $0) }) {
+        if let timestamp = read.timestamp ?? read.seen.name.flatMap({ self.history.timestamp(of: $0) }) {
             position = timestamps.partitionPoint { $0 <= timestamp }
         } else if read.seen == .nothing {
             if let freshest = self.deletes.newestDeleteTimestamp(before: read) {
@@ -104,17 +104,17 @@ struct StalenessCheck {
             self.skipped += 1
             return
         }
-        let (count, first) = newer.writes(from: position)
+        let (count, first) = newer.countWrites(from: position)
         var span: UInt64 = 0
         if count > 0 {
-            let acknowledged = self.file.operation(first).returnedAt
+            let acknowledged = self.history.operationAtRow(first).returnedAt
             span = max(1, read.invokedAt - min(read.invokedAt, acknowledged))
             self.checkLimit(row: row, staleness: span, write: first)
         }
         if read.isConsistent {
-            self.strong.add(span, count)
+            self.strong.addSample(staleness: span, versions: count)
         } else {
-            self.eventual.add(span, count)
+            self.eventual.addSample(staleness: span, versions: count)
         }
     }
 
@@ -124,12 +124,12 @@ struct StalenessCheck {
         self.result.violations += 1
         guard span > self.longest else { return }
         self.longest = span
-        let read = self.file.operation(row)
+        let read = self.history.operationAtRow(row)
         let micros = span / 1_000
         self.result.verdict = .invalid(
             Counterexample(
-                "\(self.file.names.display(read.key)): a read is \(micros) µs behind",
-                [self.file.text(self.file.operation(write)), self.file.text(read)]
+                "\(self.history.names.displayName(read.key)): a read is \(micros) µs behind",
+                [self.history.describeOperation(self.history.operationAtRow(write)), self.history.describeOperation(read)]
             )
         )
     }
@@ -138,7 +138,7 @@ struct StalenessCheck {
 /// Counts the acknowledged writes newer than a timestamp, and finds the first acknowledged.
 ///
 /// Uses two Fenwick trees indexed from the end, so that a suffix becomes a prefix.
-private struct NewerWrites {
+private struct NewerWriteCounter {
     private var counts: [Int32]
     /// Rows in the order in which they were added: the least is the first acknowledged.
     private var firsts: [UInt32]
@@ -149,7 +149,7 @@ private struct NewerWrites {
         self.firsts = [UInt32](repeating: .max, count: count + 1)
     }
 
-    mutating func add(_ row: UInt32, at position: Int) {
+    mutating func addWrite(_ row: UInt32, at position: Int) {
         let order = UInt32(self.added.count)
         self.added.append(row)
         var index = self.counts.count - 1 - position
@@ -161,7 +161,7 @@ private struct NewerWrites {
     }
 
     /// Returns the number of writes at or above this position, and the first acknowledged.
-    func writes(from position: Int) -> (count: Int, first: UInt32) {
+    func countWrites(from position: Int) -> (count: Int, first: UInt32) {
         var count = 0
         var first = UInt32.max
         var index = self.counts.count - 1 - position

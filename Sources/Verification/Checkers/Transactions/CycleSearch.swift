@@ -27,13 +27,13 @@ struct CycleSearch {
     }
 
     /// Returns all components of more than one node, using edges of every kind.
-    mutating func components() -> [[UInt32]] {
-        self.components(among: Array(0..<UInt32(self.graph.nodeCount)), upTo: .realTime)
+    mutating func findStrongComponents() -> [[UInt32]] {
+        self.findStrongComponents(among: Array(0..<UInt32(self.graph.nodeCount)), upTo: .realTime)
     }
 
     /// Returns the components among some nodes, using edge kinds up to `limit`.
-    mutating func components(among nodes: [UInt32], upTo limit: DependencyKind) -> [[UInt32]] {
-        self.restrict(to: nodes)
+    mutating func findStrongComponents(among nodes: [UInt32], upTo limit: DependencyKind) -> [[UInt32]] {
+        self.restrict(toNodes: nodes)
         var found: [[UInt32]] = []
         var count: UInt32 = 0
         var stack: [UInt32] = []
@@ -65,7 +65,7 @@ struct CycleSearch {
     }
 
     /// Restricts the search to these nodes and marks them unvisited.
-    private mutating func restrict(to nodes: [UInt32]) {
+    private mutating func restrict(toNodes nodes: [UInt32]) {
         self.groupCount += 1
         for node in nodes {
             self.groups[Int(node)] = self.groupCount
@@ -105,7 +105,7 @@ struct CycleSearch {
     // MARK: The shortest
 
     /// A transaction in a cycle, with its edge to the next.
-    struct Hop {
+    struct CycleStep {
         var transaction: Int
         var edge: DependencyList.Edge
     }
@@ -113,9 +113,9 @@ struct CycleSearch {
     /// Returns the shortest cycle in a component, using the simplest edge kinds that form one.
     ///
     /// Once a cycle is found, `stepsMax` limits the search for a shorter one.
-    mutating func cycle(in component: [UInt32], stepsMax: Int) -> [Hop] {
+    mutating func findSimplestCycle(in component: [UInt32], stepsMax: Int) -> [CycleStep] {
         for limit in [DependencyKind.writeWrite, .writeRead, .readWrite] {
-            let parts = self.components(among: component, upTo: limit)
+            let parts = self.findStrongComponents(among: component, upTo: limit)
             if let part = parts.min(by: { $0.count < $1.count }) {
                 return self.shortestCycle(in: part, upTo: limit, stepsMax: stepsMax)
             }
@@ -127,18 +127,18 @@ struct CycleSearch {
         in component: [UInt32],
         upTo limit: DependencyKind,
         stepsMax: Int
-    ) -> [Hop] {
-        self.restrict(to: component)
+    ) -> [CycleStep] {
+        self.restrict(toNodes: component)
         if self.arrivals.isEmpty {
             let none = DependencyList.Edge(to: 0, .realTime, 0)
             self.arrivals = [DependencyList.Edge](repeating: none, count: self.graph.nodeCount)
         }
-        var best: [Hop] = []
+        var best: [CycleStep] = []
         let end = self.steps + stepsMax
         for start in component where Int(start) < self.graph.transactionCount {
             guard best.isEmpty || best.count > 2 && self.steps < end else { break }
             let lengthMax = best.isEmpty ? Int.max : best.count - 1
-            if let cycle = self.cycle(from: start, upTo: limit, lengthMax) { best = cycle }
+            if let cycle = self.findCycle(from: start, upTo: limit, lengthMax: lengthMax) { best = cycle }
         }
         return best
     }
@@ -147,11 +147,11 @@ struct CycleSearch {
     ///
     /// Time nodes add nothing to the length. Neither do an item's intermediate versions, because
     /// version order is transitive.
-    private mutating func cycle(
+    private mutating func findCycle(
         from start: UInt32,
         upTo limit: DependencyKind,
-        _ lengthMax: Int
-    ) -> [Hop]? {
+        lengthMax: Int
+    ) -> [CycleStep]? {
         let mark = start + 1
         self.visitOrder[Int(start)] = mark
         self.arrivals[Int(start)] = DependencyList.Edge(to: Int(start), .realTime, 0)
@@ -175,8 +175,8 @@ struct CycleSearch {
                     let arrival = shorter ?? edge
                     if edge.target == start {
                         return before == start
-                            ? self.path(from: start, to: node, closedBy: edge)
-                            : self.path(from: start, to: before, closedBy: arrival)
+                            ? self.reconstructCycle(from: start, to: node, closedBy: edge)
+                            : self.reconstructCycle(from: start, to: before, closedBy: arrival)
                     }
                     guard self.visitOrder[target] != mark else { continue }
                     self.visitOrder[target] = mark
@@ -201,17 +201,17 @@ struct CycleSearch {
         guard arrival.key == edge.key else { return nil }
         if arrival.kind == .writeWrite, edge.kind == .writeRead { return edge }
         let isOlder = arrival.kind == .writeWrite || arrival.kind == .readWrite
-        return isOlder && edge.kind == .writeWrite ? arrival.redirected(to: Int(edge.target)) : nil
+        return isOlder && edge.kind == .writeWrite ? arrival.withTarget(Int(edge.target)) : nil
     }
 
     /// Returns the path from `start` to `end`, closed by an edge back to `start`.
-    private func path(from start: UInt32, to end: UInt32, closedBy last: DependencyList.Edge) -> [Hop] {
-        var hops: [Hop] = []
+    private func reconstructCycle(from start: UInt32, to end: UInt32, closedBy last: DependencyList.Edge) -> [CycleStep] {
+        var hops: [CycleStep] = []
         var node = end
         var outgoing = last
         while true {
             if Int(node) < self.graph.transactionCount {
-                hops.append(Hop(transaction: Int(node), edge: outgoing))
+                hops.append(CycleStep(transaction: Int(node), edge: outgoing))
                 outgoing = self.arrivals[Int(node)]
             }
             guard node != start else { return hops.reversed() }

@@ -14,7 +14,7 @@ struct TransactionItemAccess {
 
     var transaction: UInt32
     var item: UInt32
-    var need: ItemState
+    var requiredState: ItemState
     /// Whether the write's predecessor is unknown, so that it must not overwrite a needed version.
     var waitsForReaders = false
     /// The resulting state, or `.any` if unchanged.
@@ -30,7 +30,7 @@ struct TransactionItemAccess {
 /// readers precede the region's next own version, because timestamps only increase. Their arrival
 /// time implies nothing.
 struct DependencyBuilder {
-    private let file: HistoryIndex
+    private let history: HistoryIndex
     private let outcomes: TransactionOutcomes
     private let region: RegionRank
     private(set) var transactions: RegionTransactions
@@ -46,11 +46,11 @@ struct DependencyBuilder {
 
     // The state for the current item.
     private var key = 0
-    private var hasOthers = false
-    private var isOpen = false
-    private var absences: ItemAbsences?
+    private var hasRemoteWrites = false
+    private var isOrderUndetermined = false
+    private var absences: ItemAbsenceIntervals?
 
-    private enum Observation {
+    private enum ObservedVersion {
         case unknown
         case version(Int)
         /// A replicated version that is older than this local version.
@@ -59,69 +59,69 @@ struct DependencyBuilder {
         case nothing
     }
 
-    init(_ file: HistoryIndex, _ outcomes: TransactionOutcomes, in region: RegionRank) {
-        self.file = file
+    init(_ history: HistoryIndex, _ outcomes: TransactionOutcomes, in region: RegionRank) {
+        self.history = history
         self.outcomes = outcomes
         self.region = region
-        self.transactions = RegionTransactions(file, outcomes, in: region)
-        self.order = VersionOrder(file, outcomes)
+        self.transactions = RegionTransactions(history, outcomes, in: region)
+        self.order = VersionOrder(history, outcomes)
     }
 
-    /// Adds one item's dependencies, with `hasOthers` set if other regions may have written it.
-    mutating func addItem(_ key: Int, during incarnation: RegionIncarnation, hasOthers: Bool) {
+    /// Adds one item's dependencies; set `hasRemoteWrites` if other regions may have written it.
+    mutating func addItemDependencies(_ key: Int, during incarnation: RegionIncarnation, hasRemoteWrites: Bool) {
         self.steps += incarnation.rows.count
         for row in incarnation.rows {
-            guard let write = self.file.operation(row).write, self.file.isShared(write) else {
+            guard let write = self.history.operationAtRow(row).write, self.history.isWriteIDReused(write) else {
                 continue
             }
-            return self.markInconclusive(key: key, reason: "two operations write \(self.file.names.display(write))")
+            return self.markInconclusive(key: key, reason: "two operations write \(self.history.names.displayName(write))")
         }
         self.key = key
-        self.hasOthers = hasOthers || incarnation.partition != nil
-        self.isOpen = false
+        self.hasRemoteWrites = hasRemoteWrites || incarnation.partition != nil
+        self.isOrderUndetermined = false
         self.absences = nil
-        self.order.build(key: key, region: self.region, incarnation: incarnation, hasOthers: self.hasOthers, transactions: &self.transactions)
+        self.order.build(key: key, region: self.region, incarnation: incarnation, hasRemoteWrites: self.hasRemoteWrites, transactions: &self.transactions)
         self.addVersionDependencies()
-        let hasLines = self.file.applied[key].contains {
-            self.file.decision($0).region == self.region
+        let hasLines = self.history.applied[key].contains {
+            self.history.appliedRecord($0).region == self.region
         }
         for row in incarnation.rows {
-            let operation = self.file.operation(row)
+            let operation = self.history.operationAtRow(row)
             guard let node = self.transactions[row] else {
-                if self.outcomes.isHidden(operation) { self.isOpen = true }
+                if self.outcomes.mayHaveCommittedUnseen(operation) { self.isOrderUndetermined = true }
                 continue
             }
-            self.addReadDependencies(for: node, observed: self.observation(of: operation), operation: operation)
+            self.addReadDependencies(for: node, observed: self.observedVersion(of: operation), operation: operation)
             // A delete without a recorded version still took effect.
             guard operation.isInTransaction, self.isUnmatchedDelete(operation) else { continue }
-            self.isOpen = true
+            self.isOrderUndetermined = true
             // If the region has apply records, this delete found no item.
-            if self.hasOthers, !self.order.versions.isEmpty, !hasLines {
+            if self.hasRemoteWrites, !self.order.versions.isEmpty, !hasLines {
                 self.markPositionUnknown(of: operation.write)
             }
         }
-        if let chain = self.order.chains.first, self.hasOthers {
+        if let chain = self.order.chains.first, self.hasRemoteWrites {
             self.markPositionUnknown(of: self.order.versions[chain].name)
-        } else if !self.hasOthers, self.isOpen || !self.order.chains.isEmpty {
+        } else if !self.hasRemoteWrites, self.isOrderUndetermined || !self.order.chains.isEmpty {
             self.recordAccesses(incarnation)
         }
     }
 
     private mutating func markInconclusive(key: Int, reason: String) {
         guard self.inconclusiveReason == nil else { return }
-        let region = self.file.names.display(region: self.region)
-        self.inconclusiveReason = "\(self.file.text(key)) in \(region): \(reason)"
+        let region = self.history.names.displayName(region: self.region)
+        self.inconclusiveReason = "\(self.history.formatKey(key)) in \(region): \(reason)"
     }
 
-    private mutating func markPositionUnknown(of write: WriteName?) {
-        let name = write.map { self.file.names.display($0) } ?? "a version"
+    private mutating func markPositionUnknown(of write: InternedWriteID?) {
+        let name = write.map { self.history.names.displayName($0) } ?? "a version"
         self.markInconclusive(key: self.key, reason: "the position of \(name) in the version order is unknown")
     }
 
-    private func writerNode(of version: Int) -> Int { self.order.versions[version].transaction }
+    private func writerTransaction(of version: Int) -> Int { self.order.versions[version].transaction }
 
     /// Returns the end of the chain, or of the ordered prefix, that contains a version.
-    private func end(of version: Int) -> Int {
+    private func chainEnd(containing version: Int) -> Int {
         guard version >= self.order.orderedCount else { return self.order.orderedCount }
         let next = self.order.chains.partitionPoint { $0 <= version }
         return next < self.order.chains.count ? self.order.chains[next] : self.order.versions.count
@@ -130,30 +130,30 @@ struct DependencyBuilder {
     private mutating func addVersionDependencies() {
         self.steps += self.order.versions.count
         for version in self.order.versions.indices.dropLast()
-        where version + 1 < self.end(of: version) {
-            self.dependencies.add(from: self.writerNode(of: version), to: self.writerNode(of: version + 1), .writeWrite, key: self.key)
+        where version + 1 < self.chainEnd(containing: version) {
+            self.dependencies.addEdge(from: self.writerTransaction(of: version), to: self.writerTransaction(of: version + 1), .writeWrite, key: self.key)
         }
     }
 
     /// Whether the operation is a delete that matches no known version.
-    private func isUnmatchedDelete(_ operation: Operation) -> Bool {
+    private func isUnmatchedDelete(_ operation: HistoryOperation) -> Bool {
         operation.kind == .delete && operation.mayHaveWritten && operation.seen == .unknown
-            && operation.write.flatMap { self.order.slot(of: $0) } == nil
+            && operation.write.flatMap { self.order.versionIndex(of: $0) } == nil
     }
 
     /// Whether an operation has no response and is conditional on a version that was never
     /// observed.
     ///
     /// A leader may sweep a version that it has only proposed.
-    private func requiresUnseenVersion(_ operation: Operation) -> Bool {
+    private func requiresUnseenVersion(_ operation: HistoryOperation) -> Bool {
         guard operation.outcome == .open, case .previous(let write) = operation.condition
         else { return false }
-        return self.order.slot(of: write) == nil && !self.outcomes.isSeen(write)
+        return self.order.versionIndex(of: write) == nil && !self.outcomes.wasWriteObserved(write)
     }
 
     // MARK: Observations
 
-    private mutating func observation(of operation: Operation) -> Observation {
+    private mutating func observedVersion(of operation: HistoryOperation) -> ObservedVersion {
         var seen = operation.seen
         if seen == .unknown {
             switch operation.condition {
@@ -165,7 +165,7 @@ struct DependencyBuilder {
         // A write's response carries its own timestamp, not that of the version it saw.
         var timestamp = operation.kind == .get ? operation.timestamp : nil
         if let write = seen.name {
-            if let slot = self.order.slot(of: write) { return .version(slot) }
+            if let slot = self.order.versionIndex(of: write) { return .version(slot) }
             timestamp = timestamp ?? self.outcomes.timestamp(of: write)
         }
         if let timestamp {
@@ -174,67 +174,67 @@ struct DependencyBuilder {
         }
         if seen == .nothing { return .nothing }
         // Before the first version there is nothing that it could be confused with.
-        let own = operation.write.flatMap { self.order.slot(of: $0) }
+        let own = operation.write.flatMap { self.order.versionIndex(of: $0) }
         if seen != .unknown, !self.order.versions.isEmpty, own != 0 {
             self.markPositionUnknown(of: seen.name)
         }
         return .unknown
     }
 
-    private mutating func addReadDependencies(for node: Int, observed observation: Observation, operation: Operation) {
+    private mutating func addReadDependencies(for node: Int, observed observation: ObservedVersion, operation: HistoryOperation) {
         switch observation {
         case .unknown: break
         case .before(let next):
             guard next < self.order.orderedCount else { return }
-            self.dependencies.add(from: node, to: self.writerNode(of: next), .readWrite, key: self.key)
+            self.dependencies.addEdge(from: node, to: self.writerTransaction(of: next), .readWrite, key: self.key)
         case .version(let version):
             let next = version + 1
-            let hasNext = next < self.end(of: version)
+            let hasNext = next < self.chainEnd(containing: version)
             // The writer of the next version already depends on this one.
-            if !hasNext || self.writerNode(of: next) != node {
-                self.dependencies.add(from: self.writerNode(of: version), to: node, .writeRead, key: self.key)
+            if !hasNext || self.writerTransaction(of: next) != node {
+                self.dependencies.addEdge(from: self.writerTransaction(of: version), to: node, .writeRead, key: self.key)
             }
-            if hasNext { self.dependencies.add(from: node, to: self.writerNode(of: next), .readWrite, key: self.key) }
+            if hasNext { self.dependencies.addEdge(from: node, to: self.writerTransaction(of: next), .readWrite, key: self.key) }
         case .nothing:
             // Another region's delete may have come at any time.
-            guard !self.hasOthers else { return }
-            let own = operation.write.flatMap { self.order.slot(of: $0) }
-            self.addAbsenceDependencies(for: node, own: own)
+            guard !self.hasRemoteWrites else { return }
+            let own = operation.write.flatMap { self.order.versionIndex(of: $0) }
+            self.addAbsenceDependencies(for: node, ownVersion: own)
         }
     }
 
     /// Adds dependencies for a transaction that saw no item and itself wrote version `own`.
-    private mutating func addAbsenceDependencies(for node: Int, own: Int?) {
+    private mutating func addAbsenceDependencies(for node: Int, ownVersion: Int?) {
         let versions = self.order.versions
-        if let own, own < self.order.orderedCount, own == 0 || versions[own - 1].isDelete { return }
+        if let ownVersion, ownVersion < self.order.orderedCount, ownVersion == 0 || versions[ownVersion - 1].isDelete { return }
         guard self.order.firstUnmatchedAt == .max || self.order.firstUnmatchedAt > self.transactions.all[node].ends else {
-            self.isOpen = true
+            self.isOrderUndetermined = true
             return
         }
-        guard self.order.chains.isEmpty else { return self.orderBeforeChains(node) }
-        let absences = self.absences ?? ItemAbsences(self.order, self.transactions)
+        guard self.order.chains.isEmpty else { return self.orderBeforeFirstWrites(node) }
+        let absences = self.absences ?? ItemAbsenceIntervals(self.order, self.transactions)
         self.absences = absences
-        var (first, last) = absences.range(of: self.transactions.all[node])
-        if let own { last = min(last, absences.gaps.partitionPoint { $0.end <= own } - 1) }
+        var (first, last) = absences.possibleGaps(for: self.transactions.all[node])
+        if let ownVersion { last = min(last, absences.gaps.partitionPoint { $0.end <= ownVersion } - 1) }
         guard last >= 0 else { return }
         let end = absences.gaps[last].end
-        if end < self.order.orderedCount { self.dependencies.add(from: node, to: self.writerNode(of: end), .readWrite, key: self.key) }
+        if end < self.order.orderedCount { self.dependencies.addEdge(from: node, to: self.writerTransaction(of: end), .readWrite, key: self.key) }
         // If real time allows no gap, the edge added above has closed a cycle.
         first = min(first, last)
         let start = absences.gaps[first].start
-        if start >= 0 { self.dependencies.add(from: self.writerNode(of: start), to: node, .writeRead, key: self.key) }
-        if first < last { self.isOpen = true }
+        if start >= 0 { self.dependencies.addEdge(from: self.writerTransaction(of: start), to: node, .writeRead, key: self.key) }
+        if first < last { self.isOrderUndetermined = true }
     }
 
     /// Orders a read of an absent item before all versions, if the item was never deleted.
-    private mutating func orderBeforeChains(_ node: Int) {
+    private mutating func orderBeforeFirstWrites(_ node: Int) {
         guard !self.order.hasDeletes else {
-            self.isOpen = true
+            self.isOrderUndetermined = true
             return
         }
         // Two are enough to show that both cannot have been first.
         let heads = (self.order.orderedCount > 0 ? [0] : []) + self.order.chains
-        for head in heads.prefix(2) { self.dependencies.add(from: node, to: self.writerNode(of: head), .readWrite, key: self.key) }
+        for head in heads.prefix(2) { self.dependencies.addEdge(from: node, to: self.writerTransaction(of: head), .readWrite, key: self.key) }
     }
 
     // MARK: Undetermined orders
@@ -248,19 +248,19 @@ struct DependencyBuilder {
             order.versions[version].isDelete ? .nothing : .version(first + UInt32(version))
         }
         for row in incarnation.rows {
-            let operation = self.file.operation(row)
-            let own = operation.write.flatMap { self.order.slot(of: $0) }
+            let operation = self.history.operationAtRow(row)
+            let own = operation.write.flatMap { self.order.versionIndex(of: $0) }
             let isVague = self.isUnmatchedDelete(operation)
-            // An order in which it never happened is as good as any.
+            // Skip the delete: an order in which it never happened is also valid.
             if isVague, !operation.isInTransaction, self.requiresUnseenVersion(operation) { continue }
-            let isOptional = isVague && !operation.isInTransaction || self.outcomes.isHidden(operation)
-            guard let node = self.transactions[row] ?? (isOptional ? self.transactions.addOptional(row: row, operation: operation) : nil)
+            let isOptional = isVague && !operation.isInTransaction || self.outcomes.mayHaveCommittedUnseen(operation)
+            guard let node = self.transactions[row] ?? (isOptional ? self.transactions.addOptionalTransaction(row: row, operation: operation) : nil)
             else { continue }
-            var access = TransactionItemAccess(transaction: UInt32(node), item: item, need: .any, result: .any)
-            switch self.observation(of: operation) {
+            var access = TransactionItemAccess(transaction: UInt32(node), item: item, requiredState: .any, result: .any)
+            switch self.observedVersion(of: operation) {
             case .unknown, .before: access.waitsForReaders = operation.kind.isWrite
-            case .version(let version): access.need = left(self.order, version)
-            case .nothing: access.need = .nothing
+            case .version(let version): access.requiredState = left(self.order, version)
+            case .nothing: access.requiredState = .nothing
             }
             if let own { access.result = left(self.order, own) }
             if operation.kind.isWrite, own.map({ $0 >= self.order.orderedCount }) ?? true {
@@ -282,7 +282,7 @@ struct DependencyBuilder {
                 TransactionItemAccess(
                     transaction: UInt32(version.transaction),
                     item: item,
-                    need: .any,
+                    requiredState: .any,
                     waitsForReaders: true,
                     result: leaves
                 )

@@ -24,27 +24,27 @@ struct SerialOrderSearch {
     private var executed: [UInt32] = []
     /// By item.
     private var states: [TransactionItemAccess.ItemState]
-    private var changes: [[Change]]
+    private var changes: [[ItemUndoRecord]]
     /// The transactions that wait for each item to change, some of which may have run since.
     private var waiting: [[UInt32]]
     /// The number of unfinished, non-optional transactions that need each version.
     private var pendingReaders: [Int32]
 
-    private struct Change {
+    private struct ItemUndoRecord {
         var before: TransactionItemAccess.ItemState
         /// The position in the execution order.
         var position: Int
     }
 
     /// A guessed ordering of two transactions that no dependency requires.
-    private struct Constraint: Equatable {
+    private struct OrderingConstraint: Equatable {
         var transaction: UInt32
         var overwriter: UInt32
     }
 
-    private var constraints: [(lesson: Constraint, place: Int)] = []
+    private var constraints: [(lesson: OrderingConstraint, place: Int)] = []
     /// The constraints already tried at each search depth.
-    private var tried: [[Constraint]] = [[]]
+    private var tried: [[OrderingConstraint]] = [[]]
     /// For each transaction, those constrained to follow it.
     private var constrained: [UInt32: [UInt32]] = [:]
 
@@ -61,11 +61,11 @@ struct SerialOrderSearch {
         self.isDone = [Bool](repeating: false, count: graph.nodeCount)
         self.remaining = graph.nodeCount - builder.transactions.all.count { $0.isOptional }
         self.states = [TransactionItemAccess.ItemState](repeating: mayHoldItems ? .any : .nothing, count: itemCount)
-        self.changes = [[Change]](repeating: [], count: itemCount)
+        self.changes = [[ItemUndoRecord]](repeating: [], count: itemCount)
         self.waiting = [[UInt32]](repeating: [], count: itemCount)
         self.pendingReaders = [Int32](repeating: 0, count: Int(builder.versionCount))
         for edge in graph.edges { self.pendingPredecessors[Int(edge.target)] += 1 }
-        for access in accesses { self.adjustReaders(for: access, by: 1) }
+        for access in accesses { self.adjustPendingReaders(for: access, by: 1) }
     }
 
     /// Returns nil if there is a serial order, or else an item for which none was found.
@@ -75,7 +75,7 @@ struct SerialOrderSearch {
         for (includingOptional, end) in [(false, self.stepsMax / 2), (true, self.stepsMax)] {
             self.tried = [[]]
             repeat {
-                while self.steps < end, let node = self.ready.next() { self.execute(node) }
+                while self.steps < end, let node = self.ready.dequeue() { self.executeTransaction(node) }
                 if self.remaining == 0 { return nil }
             } while self.steps < end && (self.addConstraint(includingOptional: includingOptional) || self.dropLastConstraint())
             while self.dropLastConstraint() {}
@@ -96,31 +96,31 @@ struct SerialOrderSearch {
                 self.accesses[Int($0)].result == .any
             }
             let transaction = self.transactions[Int(node)]
-            if transaction.isOptional { likely = .max } else if !leavesAll { likely = transaction.likely }
+            if transaction.isOptional { likely = .max } else if !leavesAll { likely = transaction.estimatedCommit }
         }
-        self.ready.add(node, at: likely)
+        self.ready.enqueue(node, priority: likely)
     }
 
     // MARK: Execution
 
-    private func accesses(of node: UInt32) -> ArraySlice<UInt32> {
+    private func itemAccesses(of node: UInt32) -> ArraySlice<UInt32> {
         Int(node) < self.graph.transactionCount ? self.byTransaction[Int(node)] : []
     }
 
-    private func isOptional(_ node: UInt32) -> Bool {
+    private func isOptionalTransaction(_ node: UInt32) -> Bool {
         Int(node) < self.graph.transactionCount && self.transactions[Int(node)].isOptional
     }
 
-    private mutating func execute(_ node: UInt32) {
+    private mutating func executeTransaction(_ node: UInt32) {
         self.steps += 1
         guard self.isReady(node) else { return }
         if let access = self.unsatisfiedAccess(node) {
             return self.waiting[Int(access.item)].append(node)
         }
-        for row in self.accesses(of: node) { self.applyAccess(self.accesses[Int(row)]) }
+        for row in self.itemAccesses(of: node) { self.applyAccess(self.accesses[Int(row)]) }
         self.executed.append(node)
         self.isDone[Int(node)] = true
-        if !self.isOptional(node) { self.remaining -= 1 }
+        if !self.isOptionalTransaction(node) { self.remaining -= 1 }
         for edge in self.graph.edges(from: Int(node)) {
             self.releaseDependency(self.graph.edges[edge].target)
         }
@@ -135,35 +135,35 @@ struct SerialOrderSearch {
 
     /// Returns a transaction's first access whose item is not in the required state.
     private func unsatisfiedAccess(_ node: UInt32) -> TransactionItemAccess? {
-        for row in self.accesses(of: node) {
+        for row in self.itemAccesses(of: node) {
             let access = self.accesses[Int(row)]
-            if !self.satisfies(self.states[Int(access.item)], access: access) { return access }
+            if !self.isState(self.states[Int(access.item)], validFor: access) { return access }
         }
         return nil
     }
 
-    private func satisfies(_ state: TransactionItemAccess.ItemState, access: TransactionItemAccess) -> Bool {
-        if access.waitsForReaders, case .version(let version) = state {
-            let isOwn = access.need == state && !self.isOptional(access.transaction)
+    private func isState(_ state: TransactionItemAccess.ItemState, validFor: TransactionItemAccess) -> Bool {
+        if validFor.waitsForReaders, case .version(let version) = state {
+            let isOwn = validFor.requiredState == state && !self.isOptionalTransaction(validFor.transaction)
             guard self.pendingReaders[Int(version)] <= (isOwn ? 1 : 0) else { return false }
         }
-        return access.need == .any || state == .any || state == access.need
+        return validFor.requiredState == .any || state == .any || state == validFor.requiredState
     }
 
-    private mutating func adjustReaders(for access: TransactionItemAccess, by change: Int32) {
-        guard case .version(let version) = access.need, !self.isOptional(access.transaction) else { return }
+    private mutating func adjustPendingReaders(for access: TransactionItemAccess, by change: Int32) {
+        guard case .version(let version) = access.requiredState, !self.isOptionalTransaction(access.transaction) else { return }
         self.pendingReaders[Int(version)] += change
     }
 
     private mutating func applyAccess(_ access: TransactionItemAccess) {
         let item = Int(access.item)
         let state = self.states[item]
-        self.adjustReaders(for: access, by: -1)
+        self.adjustPendingReaders(for: access, by: -1)
         var next = access.result
         // An item's initial state becomes known when it is first read.
-        if next == .any { next = state == .any ? access.need : state }
+        if next == .any { next = state == .any ? access.requiredState : state }
         if next != state {
-            self.changes[item].append(Change(before: state, position: self.executed.count))
+            self.changes[item].append(ItemUndoRecord(before: state, position: self.executed.count))
             self.states[item] = next
         }
         self.wakeWaiters(item)
@@ -183,19 +183,19 @@ struct SerialOrderSearch {
         let taken = self.executed[position...]
         for node in taken.reversed() {
             self.isDone[Int(node)] = false
-            if !self.isOptional(node) { self.remaining += 1 }
+            if !self.isOptionalTransaction(node) { self.remaining += 1 }
             for edge in self.graph.edges(from: Int(node)) {
                 self.steps += 1
                 self.pendingPredecessors[Int(self.graph.edges[edge].target)] += 1
             }
             for transaction in self.constrained[node] ?? [] { self.pendingPredecessors[Int(transaction)] += 1 }
-            for row in self.accesses(of: node) {
-                self.adjustReaders(for: self.accesses[Int(row)], by: 1)
+            for row in self.itemAccesses(of: node) {
+                self.adjustPendingReaders(for: self.accesses[Int(row)], by: 1)
             }
         }
         self.executed.removeSubrange(position...)
         for node in taken {
-            for row in self.accesses(of: node) { self.restoreItem(Int(self.accesses[Int(row)].item)) }
+            for row in self.itemAccesses(of: node) { self.undoItemChanges(Int(self.accesses[Int(row)].item)) }
         }
         for node in taken { self.enqueueIfReady(node) }
         for index in self.constraints.indices {
@@ -203,7 +203,7 @@ struct SerialOrderSearch {
         }
     }
 
-    private mutating func restoreItem(_ item: Int) {
+    private mutating func undoItemChanges(_ item: Int) {
         while let change = self.changes[item].last, change.position >= self.executed.count {
             self.states[item] = change.before
             self.changes[item].removeLast()
@@ -216,7 +216,7 @@ struct SerialOrderSearch {
         for isOptional in includingOptional ? [false, true] : [false] {
             for item in self.waiting.indices {
                 for transaction in self.waiting[item]
-                where self.isReady(transaction) && self.isOptional(transaction) == isOptional {
+                where self.isReady(transaction) && self.isOptionalTransaction(transaction) == isOptional {
                     if self.addConstraint(for: transaction) { return true }
                 }
             }
@@ -228,10 +228,10 @@ struct SerialOrderSearch {
         self.steps += 1
         guard let access = self.unsatisfiedAccess(transaction),
             let change = self.changes[Int(access.item)].last(where: {
-                self.satisfies($0.before, access: access)
+                self.isState($0.before, validFor: access)
             })
         else { return false }
-        let constraint = Constraint(transaction: transaction, overwriter: self.executed[change.position])
+        let constraint = OrderingConstraint(transaction: transaction, overwriter: self.executed[change.position])
         guard !self.tried[self.constraints.count].contains(constraint) else { return false }
         self.tried[self.constraints.count].append(constraint)
         self.tried.append([])
@@ -257,7 +257,7 @@ struct SerialOrderSearch {
 private struct ReadyTransactionQueue {
     private var entries: [UInt64] = []
 
-    mutating func add(_ transaction: UInt32, at position: UInt32) {
+    mutating func enqueue(_ transaction: UInt32, priority position: UInt32) {
         var index = self.entries.count
         let entry = UInt64(position) << 32 | UInt64(transaction)
         self.entries.append(entry)
@@ -268,7 +268,7 @@ private struct ReadyTransactionQueue {
         self.entries[index] = entry
     }
 
-    mutating func next() -> UInt32? {
+    mutating func dequeue() -> UInt32? {
         guard let first = self.entries.first, let last = self.entries.popLast() else { return nil }
         var index = 0
         while index * 2 + 1 < self.entries.count {

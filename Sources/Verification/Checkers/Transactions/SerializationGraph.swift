@@ -27,14 +27,14 @@ struct DependencyList {
         /// The item that causes the dependency, or zero for ``DependencyKind/realTime``.
         var key: Int { Int(self.label >> 2) }
 
-        func redirected(to target: Int) -> Self { Self(to: target, self.kind, self.key) }
+        func withTarget(_ target: Int) -> Self { Self(to: target, self.kind, self.key) }
     }
 
     fileprivate(set) var sources: [UInt32] = []
     fileprivate(set) var edges: [Edge] = []
 
     /// Adds an edge, unless it is a self-loop.
-    mutating func add(from source: Int, to target: Int, _ kind: DependencyKind, key: Int) {
+    mutating func addEdge(from source: Int, to target: Int, _ kind: DependencyKind, key: Int) {
         guard source != target else { return }
         self.sources.append(UInt32(source))
         self.edges.append(Edge(to: target, kind, key))
@@ -55,7 +55,7 @@ struct SerializationGraph {
     let edges: [DependencyList.Edge]
 
     init(_ transactions: [TransactionNode], _ dependencies: consuming DependencyList) {
-        let nodeCount = Self.addTimeNodes(transactions, to: &dependencies)
+        let nodeCount = Self.addRealTimeEdges(transactions, to: &dependencies)
         var starts = [UInt32](repeating: 0, count: nodeCount + 1)
         for source in dependencies.sources { starts[Int(source) + 1] += 1 }
         for node in 0..<nodeCount { starts[node + 1] += starts[node] }
@@ -75,8 +75,8 @@ struct SerializationGraph {
         Int(self.starts[node])..<Int(self.starts[node + 1])
     }
 
-    /// - Returns: The total number of nodes.
-    private static func addTimeNodes(_ transactions: [TransactionNode], to dependencies: inout DependencyList) -> Int {
+    /// Adds the time nodes and their edges, and returns the total number of nodes.
+    private static func addRealTimeEdges(_ transactions: [TransactionNode], to dependencies: inout DependencyList) -> Int {
         // Each event packs a position, a transaction, and whether it ended there.
         var events: [UInt64] = []
         events.reserveCapacity(transactions.count * 2)
@@ -96,13 +96,13 @@ struct SerializationGraph {
                 continue
             }
             if !finished.isEmpty {
-                if let timeNode { dependencies.add(from: timeNode, to: nodeCount, .realTime, key: 0) }
-                for transaction in finished { dependencies.add(from: transaction, to: nodeCount, .realTime, key: 0) }
+                if let timeNode { dependencies.addEdge(from: timeNode, to: nodeCount, .realTime, key: 0) }
+                for transaction in finished { dependencies.addEdge(from: transaction, to: nodeCount, .realTime, key: 0) }
                 finished.removeAll(keepingCapacity: true)
                 timeNode = nodeCount
                 nodeCount += 1
             }
-            if let timeNode { dependencies.add(from: timeNode, to: transaction, .realTime, key: 0) }
+            if let timeNode { dependencies.addEdge(from: timeNode, to: transaction, .realTime, key: 0) }
         }
         return nodeCount
     }

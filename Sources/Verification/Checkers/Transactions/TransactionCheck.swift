@@ -8,7 +8,7 @@ import History
 /// carry too little information, the history passes when a search finds an order, and is
 /// inconclusive otherwise.
 struct TransactionCheck {
-    private let file: HistoryIndex
+    private let history: HistoryIndex
     private let stepsMax: Int
     private var result = CheckResult(.transactions)
     private var incarnations: RegionIncarnations
@@ -19,20 +19,20 @@ struct TransactionCheck {
     /// The number of cycles to minimize, which is costly; the rest are only counted.
     private static let reportedMax = 50
 
-    init(_ file: HistoryIndex, _ plan: CheckPlan) {
-        self.file = file
+    init(_ history: HistoryIndex, _ plan: CheckPlan) {
+        self.history = history
         self.stepsMax = plan.stepsMax
-        self.incarnations = RegionIncarnations(file)
+        self.incarnations = RegionIncarnations(history)
     }
 
     mutating func run() -> CheckResult {
         // Histories without transactions pay nothing.
-        guard !self.file.evidence.transactions.isEmpty else { return self.result }
-        let outcomes = TransactionOutcomes(self.file)
+        guard !self.history.evidence.transactions.isEmpty else { return self.result }
+        let outcomes = TransactionOutcomes(self.history)
         self.findPartialTransactions(outcomes)
         self.findDirtyReads()
         var isConcerned = [Bool](repeating: false, count: 256)
-        for operation in self.file.evidence.operations where operation.isInTransaction {
+        for operation in self.history.evidence.operations where operation.isInTransaction {
             isConcerned[Int(operation.region)] = true
         }
         for region in isConcerned.indices where isConcerned[region] {
@@ -53,58 +53,58 @@ struct TransactionCheck {
         guard !outcomes.torn.isEmpty else { return }
         var parts: [Int: [String]] = [:]
         for number in outcomes.torn { parts[number] = [] }
-        for operation in self.file.evidence.operations where operation.isInTransaction {
-            parts[Int(operation.transaction)]?.append(self.file.textWithKey(operation))
+        for operation in self.history.evidence.operations where operation.isInTransaction {
+            parts[Int(operation.transaction)]?.append(self.history.describeWithKey(operation))
         }
         for number in outcomes.torn {
             let text = "partial transaction: one part succeeded and another was rejected"
-            self.result.recordViolation(text, parts[number] ?? [])
+            self.result.recordViolation(text, details: parts[number] ?? [])
         }
     }
 
     /// Reports rejected writes that a client or a replica observed.
     private mutating func findDirtyReads() {
-        let file = self.file
-        for reader in file.evidence.operations {
-            guard let maker = self.rejectedWriter(of: reader.seen) else { continue }
-            self.reportDirtyRead(of: reader.seen, writer: maker, witness: file.textWithKey(reader))
+        let history = self.history
+        for reader in history.evidence.operations {
+            guard let maker = self.findRejectedWrite(of: reader.seen) else { continue }
+            self.reportDirtyRead(of: reader.seen, writer: maker, witness: history.describeWithKey(reader))
         }
-        for record in file.evidence.applied where record.decision == .applied {
-            guard let maker = self.rejectedWriter(of: record.write), maker.isInTransaction else { continue }
-            self.reportDirtyRead(of: record.write, writer: maker, witness: file.text(record))
+        for record in history.evidence.applied where record.decision == .applied {
+            guard let maker = self.findRejectedWrite(of: record.write), maker.isInTransaction else { continue }
+            self.reportDirtyRead(of: record.write, writer: maker, witness: history.describeApply(record))
         }
     }
 
-    private func rejectedWriter(of seen: ObservedValue) -> Operation? {
-        guard let write = seen.name, let row = self.file.writer(of: write),
-            !self.file.isShared(write)
+    private func findRejectedWrite(of seen: ObservedValue) -> HistoryOperation? {
+        guard let write = seen.name, let row = self.history.writerRow(of: write),
+            !self.history.isWriteIDReused(write)
         else { return nil }
-        let maker = self.file.operation(row)
+        let maker = self.history.operationAtRow(row)
         return maker.isRejected ? maker : nil
     }
 
-    private mutating func reportDirtyRead(of seen: ObservedValue, writer maker: Operation, witness: String) {
+    private mutating func reportDirtyRead(of seen: ObservedValue, writer maker: HistoryOperation, witness: String) {
         let what = maker.isInTransaction ? "its transaction was cancelled" : "it had failed"
         self.result.recordViolation(
-            "dirty read: \(self.file.text(seen)) was seen although \(what)",
-            [self.file.textWithKey(maker), witness]
+            "dirty read: \(self.history.describeValue(seen)) was seen although \(what)",
+            details: [self.history.describeWithKey(maker), witness]
         )
     }
 
     // MARK: One order
 
     private mutating func checkRegion(_ region: RegionRank, outcomes: TransactionOutcomes) {
-        var builder = DependencyBuilder(self.file, outcomes, in: region)
-        self.result.judged += builder.transactions.all.count { self.isTransaction($0) }
+        var builder = DependencyBuilder(self.history, outcomes, in: region)
+        self.result.checkedCount += builder.transactions.all.count { self.isTransaction($0) }
         self.writes += builder.transactions.all.count { !self.isTransaction($0) }
-        for key in 0..<self.file.keyCount where outcomes.isTouched[key] {
-            self.addItem(key, in: region, to: &builder)
+        for key in 0..<self.history.keyCount where outcomes.isTouched[key] {
+            self.addItemDependencies(key, in: region, to: &builder)
         }
         let graph = SerializationGraph(builder.transactions.all, builder.dependencies)
         var search = CycleSearch(graph)
-        let components = search.components()
+        let components = search.findStrongComponents()
         for component in components.sorted(by: { $0.count < $1.count }).prefix(Self.reportedMax) {
-            let cycle = search.cycle(in: component, stepsMax: self.stepsMax)
+            let cycle = search.findSimplestCycle(in: component, stepsMax: self.stepsMax)
             self.reportCycle(cycle, graph: graph, transactions: builder.transactions, region: region)
         }
         self.result.violations += max(0, components.count - Self.reportedMax)
@@ -115,12 +115,12 @@ struct TransactionCheck {
         var orderSearch = SerialOrderSearch(
             graph,
             builder,
-            mayHoldItems: self.file.evidence.allowsEarlierItems,
+            mayHoldItems: self.history.evidence.allowsEarlierItems,
             stepsMax: self.stepsMax
         )
         if let item = orderSearch.run() {
-            let key = self.file.text(builder.openItems[item])
-            let location = "\(key) in \(self.file.names.display(region: region))"
+            let key = self.history.formatKey(builder.openItems[item])
+            let location = "\(key) in \(self.history.names.displayName(region: region))"
             self.inconclusiveReason =
                 self.inconclusiveReason ?? "\(location): the history allows too many version orders to check"
         }
@@ -128,45 +128,45 @@ struct TransactionCheck {
     }
 
     private func isTransaction(_ node: TransactionNode) -> Bool {
-        node.row != HistoryIndex.none && self.file.operation(node.row).isInTransaction
+        node.row != HistoryIndex.none && self.history.operationAtRow(node.row).isInTransaction
     }
 
     /// Adds a region's operations on an item, noting whether other regions wrote it.
-    private mutating func addItem(_ key: Int, in region: RegionRank, to builder: inout DependencyBuilder) {
+    private mutating func addItemDependencies(_ key: Int, in region: RegionRank, to builder: inout DependencyBuilder) {
         var rows: [UInt32] = []
-        var hasOthers = false
-        for row in self.file.operations[key] {
-            let operation = self.file.operation(row)
+        var hasRemoteWrites = false
+        for row in self.history.operations[key] {
+            let operation = self.history.operationAtRow(row)
             if operation.region == region {
                 rows.append(row)
             } else if operation.mayHaveWritten {
-                hasOthers = true
+                hasRemoteWrites = true
             }
         }
         guard !rows.isEmpty else { return }
-        hasOthers =
-            hasOthers
-            || self.file.applied[key].contains {
-                let record = self.file.decision($0)
+        hasRemoteWrites =
+            hasRemoteWrites
+            || self.history.applied[key].contains {
+                let record = self.history.appliedRecord($0)
                 return record.region == region && record.timestamp.region != region
             }
-        for incarnation in self.incarnations.split(key: key, in: region, rows: rows) {
-            builder.addItem(key, during: incarnation, hasOthers: hasOthers)
+        for incarnation in self.incarnations.groupByIncarnation(key: key, in: region, rows: rows) {
+            builder.addItemDependencies(key, during: incarnation, hasRemoteWrites: hasRemoteWrites)
         }
     }
 
     // MARK: Counterexamples
 
     private mutating func reportCycle(
-        _ cycle: [CycleSearch.Hop],
+        _ cycle: [CycleSearch.CycleStep],
         graph: SerializationGraph,
         transactions: RegionTransactions,
         region: RegionRank
     ) {
-        let edges = graph.simplestEdges(around: cycle)
-        let explanation = CycleExplanation(self.file, transactions, cycle.map(\.transaction), edges)
-        let location = self.file.names.display(region: region)
-        self.result.recordViolation("\(location): \(Anomaly(edges).text)", explanation.lines)
+        let edges = graph.chooseEdgesToReport(for: cycle)
+        let explanation = CycleExplanation(self.history, transactions, cycle.map(\.transaction), edges)
+        let location = self.history.names.displayName(region: region)
+        self.result.recordViolation("\(location): \(IsolationAnomaly(edges).text)", details: explanation.lines)
     }
 }
 
@@ -174,7 +174,7 @@ extension SerializationGraph {
     /// Returns the simplest edge between each pair of neighbours in a cycle.
     ///
     /// For a cycle of two, it prefers edges on the same item.
-    func simplestEdges(around cycle: [CycleSearch.Hop]) -> [DependencyList.Edge] {
+    func chooseEdgesToReport(for cycle: [CycleSearch.CycleStep]) -> [DependencyList.Edge] {
         let all = cycle.map { hop in
             let direct = self.edges(from: hop.transaction).map { self.edges[$0] }
                 .filter { $0.target == hop.edge.target }

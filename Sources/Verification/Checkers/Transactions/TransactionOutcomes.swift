@@ -19,21 +19,21 @@ struct TransactionOutcomes {
     private(set) var isTouched: [Bool]
     /// For each write, whether its version was observed.
     private var seen: [Bool]
-    private let file: HistoryIndex
+    private let history: HistoryIndex
     /// Write timestamps that are known only from reads or final states.
-    private var timestamps: [WriteName: HistoryTimestamp] = [:]
+    private var timestamps: [InternedWriteID: HistoryTimestamp] = [:]
 
-    init(_ file: HistoryIndex) {
-        let evidence = file.evidence
-        self.file = file
+    init(_ history: HistoryIndex) {
+        let evidence = history.evidence
+        self.history = history
         self.statuses = [Status](repeating: .unknown, count: evidence.transactions.count)
-        self.isTouched = [Bool](repeating: false, count: file.keyCount)
-        self.seen = [Bool](repeating: false, count: file.names.writeCount)
+        self.isTouched = [Bool](repeating: false, count: history.keyCount)
+        self.seen = [Bool](repeating: false, count: history.names.writeCount)
         for operation in evidence.operations {
-            self.observe(operation.seen, operation.kind == .get ? operation.timestamp : nil)
+            self.markObserved(operation.seen, timestamp: operation.kind == .get ? operation.timestamp : nil)
         }
-        for record in evidence.applied { self.observe(record.write, nil) }
-        for state in evidence.finals { self.observe(state.write, state.timestamp) }
+        for record in evidence.applied { self.markObserved(record.write, timestamp: nil) }
+        for state in evidence.finalStates { self.markObserved(state.write, timestamp: state.timestamp) }
         self.inferOutcomes()
         for operation in evidence.operations where operation.isInTransaction {
             let outcome = self.statuses[Int(operation.transaction)]
@@ -43,22 +43,22 @@ struct TransactionOutcomes {
         }
     }
 
-    private mutating func observe(_ observed: ObservedValue, _ timestamp: HistoryTimestamp?) {
+    private mutating func markObserved(_ observed: ObservedValue, timestamp: HistoryTimestamp?) {
         guard let write = observed.name else { return }
         self.seen[Int(write.number)] = true
-        if let timestamp, self.file.timestamp(of: write) == nil { self.timestamps[write] = timestamp }
+        if let timestamp, self.history.timestamp(of: write) == nil { self.timestamps[write] = timestamp }
     }
 
     /// Returns a version's timestamp from any source.
-    func timestamp(of write: WriteName) -> HistoryTimestamp? {
-        self.file.timestamp(of: write) ?? self.timestamps[write]
+    func timestamp(of write: InternedWriteID) -> HistoryTimestamp? {
+        self.history.timestamp(of: write) ?? self.timestamps[write]
     }
 
-    func isSeen(_ write: WriteName) -> Bool { self.seen[Int(write.number)] }
+    func wasWriteObserved(_ write: InternedWriteID) -> Bool { self.seen[Int(write.number)] }
 
     private mutating func inferOutcomes() {
         var hasSucceeded = [Bool](repeating: false, count: self.statuses.count)
-        for operation in self.file.evidence.operations where operation.isInTransaction {
+        for operation in self.history.evidence.operations where operation.isInTransaction {
             let number = Int(operation.transaction)
             switch operation.outcome {
             case .ok:
@@ -68,10 +68,10 @@ struct TransactionOutcomes {
             // A read without a response counts as failed, regardless of the transaction's writes.
             case .failed: if operation.kind.isWrite { self.statuses[number] = .cancelled }
             case .open:
-                guard let write = operation.write, !self.file.isShared(write),
+                guard let write = operation.write, !self.history.isWriteIDReused(write),
                     self.statuses[number] == .unknown || self.statuses[number] == .hidden
                 else { continue }
-                if self.isSeen(write) {
+                if self.wasWriteObserved(write) {
                     self.statuses[number] = .committed
                 } else if operation.kind == .delete {
                     self.statuses[number] = .hidden
@@ -85,7 +85,7 @@ struct TransactionOutcomes {
 
     /// Whether a write is part of a transaction that may have happened, and that only an absence
     /// could show.
-    func isHidden(_ operation: Operation) -> Bool {
+    func mayHaveCommittedUnseen(_ operation: HistoryOperation) -> Bool {
         operation.isInTransaction && operation.kind.isWrite
             && self.statuses[Int(operation.transaction)] == .hidden
     }
@@ -95,13 +95,13 @@ struct TransactionOutcomes {
     ///
     /// Other reads are not isolated and may see a transaction's items one by one. The same goes for
     /// failed conditions and for deletes that found nothing.
-    func isIsolated(_ operation: Operation) -> Bool {
+    func mustBeSerializable(_ operation: HistoryOperation) -> Bool {
         guard operation.outcome == .ok || operation.outcome == .open else { return false }
         if operation.isInTransaction { return self.statuses[Int(operation.transaction)] == .committed }
         guard let write = operation.write, self.isTouched[Int(operation.key.number)] else {
             return false
         }
-        if self.isSeen(write) { return true }
+        if self.wasWriteObserved(write) { return true }
         guard operation.outcome == .ok else { return false }
         return operation.kind != .delete || operation.timestamp != nil || operation.seen.name != nil
     }
@@ -115,7 +115,7 @@ struct TransactionNode {
     var begins: UInt32
     var ends: UInt32
     /// The estimated commit position, used to try likely orders first.
-    var likely: UInt32
+    var estimatedCommit: UInt32
     /// The row of its first operation, or `HistoryIndex.none` if only replicas recorded it.
     var row: UInt32 = HistoryIndex.none
     var partCount: UInt32 = 0
@@ -131,12 +131,12 @@ struct RegionTransactions {
     /// By transaction.
     private var optionalNodes: [UInt32: Int] = [:]
 
-    init(_ file: HistoryIndex, _ outcomes: TransactionOutcomes, in region: RegionRank) {
-        let operations = file.evidence.operations
+    init(_ history: HistoryIndex, _ outcomes: TransactionOutcomes, in region: RegionRank) {
+        let operations = history.evidence.operations
         self.byRow = [Int32](repeating: -1, count: operations.count)
         var byTransaction = [Int32](repeating: -1, count: outcomes.statuses.count)
         for (row, operation) in operations.enumerated()
-        where operation.region == region && outcomes.isIsolated(operation) {
+        where operation.region == region && outcomes.mustBeSerializable(operation) {
             var number = Int32(self.all.count)
             if operation.isInTransaction {
                 let known = byTransaction[Int(operation.transaction)]
@@ -145,17 +145,17 @@ struct RegionTransactions {
             }
             self.byRow[row] = number
             if Int(number) == self.all.count {
-                self.all.append(TransactionNode(begins: .max, ends: 0, likely: 0, row: UInt32(row)))
+                self.all.append(TransactionNode(begins: .max, ends: 0, estimatedCommit: 0, row: UInt32(row)))
             }
             self.extendInterval(of: Int(number), by: operation)
         }
     }
 
-    private mutating func extendInterval(of number: Int, by operation: Operation) {
+    private mutating func extendInterval(of number: Int, by operation: HistoryOperation) {
         self.all[number].begins = min(self.all[number].begins, operation.invoked)
         self.all[number].ends = max(self.all[number].ends, operation.returned)
         let isOpen = self.all[number].ends == .max
-        self.all[number].likely = isOpen ? self.all[number].begins : self.all[number].ends
+        self.all[number].estimatedCommit = isOpen ? self.all[number].begins : self.all[number].ends
         self.all[number].partCount += 1
     }
 
@@ -166,18 +166,18 @@ struct RegionTransactions {
 
     /// Adds a node for a version that a replica applied but no response mentions.
     mutating func addUnattributedWrite(at rank: UInt32) -> Int {
-        self.all.append(TransactionNode(begins: 0, ends: .max, likely: rank))
+        self.all.append(TransactionNode(begins: 0, ends: .max, estimatedCommit: rank))
         return self.all.count - 1
     }
 
     /// Returns the node of an operation that may have happened and that only an absence could show.
-    mutating func addOptional(row: UInt32, operation: Operation) -> Int {
+    mutating func addOptionalTransaction(row: UInt32, operation: HistoryOperation) -> Int {
         if operation.isInTransaction {
             if let known = self.optionalNodes[operation.transaction] { return known }
             self.optionalNodes[operation.transaction] = self.all.count
         }
         let begins = operation.invoked
-        self.all.append(TransactionNode(begins: begins, ends: .max, likely: begins, row: row, isOptional: true))
+        self.all.append(TransactionNode(begins: begins, ends: .max, estimatedCommit: begins, row: row, isOptional: true))
         return self.all.count - 1
     }
 }

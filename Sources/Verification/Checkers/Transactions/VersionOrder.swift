@@ -9,16 +9,16 @@ struct VersionOrder {
     struct Version {
         var transaction: Int
         var timestamp: HistoryTimestamp?
-        var name: WriteName?
+        var name: InternedWriteID?
         /// The version that this one replaced, according to the write's response.
         var replaced: ObservedValue
         var isDelete: Bool
     }
 
-    private let file: HistoryIndex
+    private let history: HistoryIndex
     private let outcomes: TransactionOutcomes
     /// Each write's index in `versions`, or `HistoryIndex.none`.
-    private var slots: [UInt32]
+    private var versionIndexes: [UInt32]
     private(set) var versions: [Version] = []
     /// The number of versions whose position is known.
     private(set) var orderedCount = 0
@@ -31,50 +31,50 @@ struct VersionOrder {
     /// The invocation of the first unmatched delete, or `UInt32.max` if there is none.
     private(set) var firstUnmatchedAt: UInt32 = .max
 
-    init(_ file: HistoryIndex, _ outcomes: TransactionOutcomes) {
-        self.file = file
+    init(_ history: HistoryIndex, _ outcomes: TransactionOutcomes) {
+        self.history = history
         self.outcomes = outcomes
-        self.slots = [UInt32](repeating: HistoryIndex.none, count: file.names.writeCount)
+        self.versionIndexes = [UInt32](repeating: HistoryIndex.none, count: history.names.writeCount)
     }
 
-    func slot(of write: WriteName) -> Int? {
-        let slot = self.slots[Int(write.number)]
+    func versionIndex(of write: InternedWriteID) -> Int? {
+        let slot = self.versionIndexes[Int(write.number)]
         return slot == HistoryIndex.none ? nil : Int(slot)
     }
 
-    private mutating func updateSlots(_ slot: UInt32?) {
+    private mutating func updateVersionIndexes(_ slot: UInt32?) {
         for (index, version) in self.versions.enumerated() {
             guard let name = version.name else { continue }
-            self.slots[Int(name.number)] = slot ?? UInt32(index)
+            self.versionIndexes[Int(name.number)] = slot ?? UInt32(index)
         }
     }
 
     /// Builds the order for an item, replacing the previous one.
     ///
-    /// Set `hasOthers` if the item may hold versions from other regions.
+    /// Set `hasRemoteWrites` if the item may hold versions from other regions.
     mutating func build(
         key: Int,
         region: RegionRank,
         incarnation: RegionIncarnation,
-        hasOthers: Bool,
+        hasRemoteWrites: Bool,
         transactions: inout RegionTransactions
     ) {
-        self.updateSlots(HistoryIndex.none)
+        self.updateVersionIndexes(HistoryIndex.none)
         self.versions.removeAll(keepingCapacity: true)
         self.chains.removeAll(keepingCapacity: true)
         self.unmatchedDeletes = []
-        for row in incarnation.rows { self.add(row, hasOthers: hasOthers, transactions) }
-        self.updateSlots(nil)
+        for row in incarnation.rows { self.addVersion(row: row, hasRemoteWrites: hasRemoteWrites, transactions: transactions) }
+        self.updateVersionIndexes(nil)
         // A region that came back was given its own former versions, too.
-        if incarnation.partition == nil { self.addUnattributedVersions(key: key, region: region, transactions: &transactions) }
-        self.firstUnmatchedAt = self.unmatchedDeletes.first.map { self.file.operation($0).invoked } ?? .max
-        self.sortVersions(mayAppend: !hasOthers)
+        if incarnation.partition == nil { self.addReplicaOnlyVersions(key: key, region: region, transactions: &transactions) }
+        self.firstUnmatchedAt = self.unmatchedDeletes.first.map { self.history.operationAtRow($0).invoked } ?? .max
+        self.sortVersions(mayAppend: !hasRemoteWrites)
         self.hasDeletes = self.versions.contains(where: \.isDelete)
-        self.updateSlots(nil)
+        self.updateVersionIndexes(nil)
     }
 
-    private mutating func add(_ row: UInt32, hasOthers: Bool, _ transactions: RegionTransactions) {
-        let operation = self.file.operation(row)
+    private mutating func addVersion(row: UInt32, hasRemoteWrites: Bool, transactions: RegionTransactions) {
+        let operation = self.history.operationAtRow(row)
         guard let write = operation.write else { return }
         let timestamp = operation.timestamp ?? self.outcomes.timestamp(of: write)
         if operation.kind == .delete, timestamp == nil, operation.seen.name == nil {
@@ -82,10 +82,10 @@ struct VersionOrder {
             return
         }
         // Another region's delete arrived before this one executed.
-        if hasOthers, operation.kind == .delete, timestamp == nil, operation.outcome == .ok { return }
+        if hasRemoteWrites, operation.kind == .delete, timestamp == nil, operation.outcome == .ok { return }
         // An unobserved single write whose response names no version creates no dependency.
         let isKnown = timestamp != nil || operation.seen != .unknown || operation.isInTransaction
-        guard let node = transactions[row], isKnown || self.outcomes.isSeen(write) else { return }
+        guard let node = transactions[row], isKnown || self.outcomes.wasWriteObserved(write) else { return }
         self.versions.append(
             Version(
                 transaction: node,
@@ -98,14 +98,14 @@ struct VersionOrder {
     }
 
     /// Adds local versions that only replicas recorded, which are deletes without a response.
-    private mutating func addUnattributedVersions(key: Int, region: RegionRank, transactions: inout RegionTransactions) {
+    private mutating func addReplicaOnlyVersions(key: Int, region: RegionRank, transactions: inout RegionTransactions) {
         var unattributed: [(timestamp: HistoryTimestamp, row: UInt32)] = []
-        for row in self.file.applied[key] {
-            let record = self.file.decision(row)
+        for row in self.history.applied[key] {
+            let record = self.history.appliedRecord(row)
             guard record.region == region, record.timestamp.region == region,
                 record.decision == .applied
             else { continue }
-            let slot = record.write.name.flatMap { self.slot(of: $0) }
+            let slot = record.write.name.flatMap { self.versionIndex(of: $0) }
             if let slot, self.versions[slot].timestamp == record.timestamp { continue }
             unattributed.append((record.timestamp, row))
         }
@@ -113,15 +113,15 @@ struct VersionOrder {
         var known = Set(self.versions.compactMap(\.timestamp))
         unattributed.sort { ($0.timestamp, $0.row) < ($1.timestamp, $1.row) }
         for (timestamp, row) in unattributed where known.insert(timestamp).inserted {
-            let record = self.file.decision(row)
+            let record = self.history.appliedRecord(row)
             // An update without a name leaves an earlier one's in the item.
-            let isOwn = record.write.name.map { self.file.writer(of: $0) == nil } ?? false
-            let maker = record.isDelete ? self.claimWriter(ofDeleteAt: record.rank) : nil
+            let isOwn = record.write.name.map { self.history.writerRow(of: $0) == nil } ?? false
+            let maker = record.isDelete ? self.takeUnmatchedDelete(before: record.rank) : nil
             self.versions.append(
                 Version(
                     transaction: maker.flatMap { transactions[$0] } ?? transactions.addUnattributedWrite(at: record.rank),
                     timestamp: timestamp,
-                    name: maker.flatMap { self.file.operation($0).write }
+                    name: maker.flatMap { self.history.operationAtRow($0).write }
                         ?? (isOwn ? record.write.name : nil),
                     replaced: .unknown,
                     isDelete: record.isDelete
@@ -132,8 +132,8 @@ struct VersionOrder {
 
     /// Removes and returns the unmatched delete that began before a position, if there is exactly
     /// one.
-    private mutating func claimWriter(ofDeleteAt rank: UInt32) -> UInt32? {
-        let first = self.unmatchedDeletes.prefix(2).filter { self.file.operation($0).invoked < rank }
+    private mutating func takeUnmatchedDelete(before rank: UInt32) -> UInt32? {
+        let first = self.unmatchedDeletes.prefix(2).filter { self.history.operationAtRow($0).invoked < rank }
         return first.count == 1 ? self.unmatchedDeletes.popFirst() : nil
     }
 
@@ -146,8 +146,8 @@ struct VersionOrder {
         }
         self.orderedCount = self.versions.count { $0.timestamp != nil }
         guard self.orderedCount < self.versions.count else { return }
-        self.updateSlots(nil)
-        self.orderChains()
+        self.updateVersionIndexes(nil)
+        self.orderVersionChains()
         if mayAppend, self.mayAppendLast {
             self.orderedCount = self.versions.count
             self.chains = []
@@ -160,9 +160,9 @@ struct VersionOrder {
     }
 
     /// Puts each version without a timestamp after its predecessor or before its successor.
-    private mutating func orderChains() {
+    private mutating func orderVersionChains() {
         let makers = self.versions.map { version in
-            version.replaced.name.flatMap { self.slot(of: $0) }
+            version.replaced.name.flatMap { self.versionIndex(of: $0) }
         }
         var children = [[Int]](repeating: [], count: makers.count)
         for (index, maker) in makers.enumerated().reversed() where index >= self.orderedCount {
@@ -171,7 +171,7 @@ struct VersionOrder {
         var order: [Int] = []
         var isDone = [Bool](repeating: false, count: makers.count)
         /// Appends a version and its successors that have no timestamps.
-        func place(_ first: Int) {
+        func appendWithSuccessors(_ first: Int) {
             var next = [first]
             while let index = next.popLast() {
                 guard !isDone[index] else { continue }
@@ -195,8 +195,8 @@ struct VersionOrder {
         }
         for index in 0..<timestamped {
             let first = head(of: index)
-            if first != index { place(first) }
-            place(index)
+            if first != index { appendWithSuccessors(first) }
+            appendWithSuccessors(index)
         }
         self.orderedCount = order.count
         /// The number of chains whose first write reported what it replaced.
@@ -207,8 +207,8 @@ struct VersionOrder {
                 guard (self.versions[first].replaced != .unknown) == isKnown else { continue }
                 if isKnown { knownCount += 1 }
                 self.chains.append(order.count)
-                place(first)
-                place(index)
+                appendWithSuccessors(first)
+                appendWithSuccessors(index)
             }
         }
         self.versions = order.map { self.versions[$0] }
@@ -244,7 +244,7 @@ struct VersionOrder {
 }
 
 /// The intervals in which an item was absent: before its first version and after each delete.
-struct ItemAbsences {
+struct ItemAbsenceIntervals {
     struct Gap {
         /// The delete that it begins with, or -1.
         var start: Int
@@ -285,7 +285,7 @@ struct ItemAbsences {
     /// Returns the first and last gap that real time allows for a transaction.
     ///
     /// If there is none, `first` exceeds `last`.
-    func range(of node: TransactionNode) -> (first: Int, last: Int) {
+    func possibleGaps(for node: TransactionNode) -> (first: Int, last: Int) {
         (self.ends.partitionPoint { $0 < node.begins }, self.begins.partitionPoint { $0 < node.ends } - 1)
     }
 }

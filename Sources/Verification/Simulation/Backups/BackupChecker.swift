@@ -12,17 +12,17 @@ import Primitives
 /// - The changes since another restore time lead from that table to this one.
 /// - A corrupt backup yields the same table, or an error.
 struct BackupChecker {
-    private struct Read {
+    private struct RestoredTableRead {
         var reading: VersionHistoryOracle.TableContents
         var table: String
         var name: String
         var schema: KeySchema
     }
 
-    private typealias Items = [[UInt8]: [UInt8]]
+    private typealias ItemsByKey = [[UInt8]: [UInt8]]
 
     var oracle = VersionHistoryOracle()
-    private var reads: [Read] = []
+    private var reads: [RestoredTableRead] = []
     private var random: SplitMix64
     private let bank: BankWorkload?
 
@@ -34,13 +34,13 @@ struct BackupChecker {
     var count: Int { self.reads.count }
 
     /// Returns a random restore time that was read before.
-    mutating func previousRestoreTime(of source: VersionHistoryOracle.Source) -> UInt64? {
+    mutating func previousRestoreTime(of source: VersionHistoryOracle.RegionalTableID) -> UInt64? {
         self.previousRead(of: source)?.restoreTime
     }
 
-    private mutating func previousRead(of source: VersionHistoryOracle.Source) -> VersionHistoryOracle.TableContents? {
+    private mutating func previousRead(of source: VersionHistoryOracle.RegionalTableID) -> VersionHistoryOracle.TableContents? {
         let reads = self.reads.filter { $0.reading.source == source }
-        return reads.isEmpty ? nil : self.random.one(of: reads).reading
+        return reads.isEmpty ? nil : self.random.pick(from: reads).reading
     }
 
     // MARK: Reading
@@ -48,24 +48,24 @@ struct BackupChecker {
     /// Reads a table at an available restore time.
     ///
     /// - Returns: The items in key order, and any violation.
-    mutating func read(
+    mutating func readAndVerifyTable(
         _ archive: SimulatedArchive,
-        _ timeline: RestoreTimeline,
+        timeline: RestoreTimeline,
         at restoreTime: WallTime
     ) -> (items: [Item], fault: String?) {
         do throws(ArchiveError) {
-            var table = try timeline.table(at: restoreTime)
-            let bytes = archive.backupStore.logs().reduce(0) { $0 + $1.bytes }
+            var table = try timeline.pointInTimeTable(at: restoreTime)
+            let bytes = archive.backupStore.listLogFiles().reduce(0) { $0 + $1.bytes }
             if self.random.chance(1, outOf: 4) { table.sliceBytes = bytes / 4 + 1 }
-            let items = try Self.items(of: table)
-            let read = Read(
+            let items = try Self.readItems(of: table)
+            let read = RestoredTableRead(
                 reading: .init(source: archive.source, restoreTime: restoreTime.nanoseconds, items: items),
                 table: archive.table.name,
                 name: archive.name,
                 schema: table.snapshot.schema
             )
-            var violation = self.violation(in: read) ?? self.bankViolation(read)
-            if violation == nil, let text = try self.alternateReadViolation(of: table, contents: read.reading, timeline: timeline, archive: archive) {
+            var violation = self.findViolation(in: read) ?? self.checkBankTotal(read)
+            if violation == nil, let text = try self.compareReadMethods(of: table, contents: read.reading, timeline: timeline, archive: archive) {
                 violation = "\(text): \(read.name) at \(restoreTime.nanoseconds)"
             }
             self.reads.append(read)
@@ -76,10 +76,10 @@ struct BackupChecker {
         }
     }
 
-    private static func items(of table: PointInTimeTable) throws(ArchiveError) -> Items {
-        var items: Items = [:]
+    private static func readItems(of table: PointInTimeTable) throws(ArchiveError) -> ItemsByKey {
+        var items: ItemsByKey = [:]
         for part in 0..<table.parts {
-            try table.read(part: part) { key, item in
+            try table.forEachItem(inPart: part) { key, item in
                 // A duplicate key gets an empty image, which matches no version.
                 items[key.bytes] = items[key.bytes] == nil ? item.bytes : []
                 return true
@@ -91,31 +91,31 @@ struct BackupChecker {
     // MARK: Invariants
 
     /// The first violation in any earlier read, given everything known since.
-    var finalViolation: String? { self.reads.lazy.compactMap(self.violation).first }
+    var finalViolation: String? { self.reads.lazy.compactMap(self.findViolation).first }
 
-    private func violation(in read: Read) -> String? {
-        let violation = self.oracle.violation(in: read.reading) { key in
-            let item = ItemKey(trusted: key).keyItem(read.schema)
+    private func findViolation(in read: RestoredTableRead) -> String? {
+        let violation = self.oracle.findViolation(in: read.reading) { key in
+            let item = ItemKey(trusted: key).keyOnlyItem(schema: read.schema)
             let last = read.schema.attributes.last.flatMap { item[$0.name]?.string }
             return String(decoding: last ?? [], as: UTF8.self)
         }
         return violation.map { "a backed-up table \($0); \(read.name) at \(read.reading.restoreTime)" }
     }
 
-    private func bankViolation(_ read: Read) -> String? {
+    private func checkBankTotal(_ read: RestoredTableRead) -> String? {
         let other = self.reads.last {
             Set([$0.table, read.table]) == Set(BankWorkload.tables)
                 && $0.reading.restoreTime == read.reading.restoreTime
         }
         guard let other else { return nil }
         let images = Array(read.reading.items.values) + other.reading.items.values
-        return self.bank?.violation(in: images.map { Item(trusted: $0) }).map {
+        return self.bank?.checkSnapshot(images.map { Item(trusted: $0) }).map {
             "money in the backup: at \(read.reading.restoreTime) \($0)"
         }
     }
 
     /// Checks that the other methods of reading the table give the same result.
-    private mutating func alternateReadViolation(
+    private mutating func compareReadMethods(
         of table: PointInTimeTable,
         contents reading: VersionHistoryOracle.TableContents,
         timeline: RestoreTimeline,
@@ -128,11 +128,11 @@ struct BackupChecker {
             return "two reads of the same restore time differ"
         }
         let bytes = reading.items.values.reduce(0) { $0 + Item(trusted: $1).size }
-        guard try table.totals() == (reading.items.count, bytes) else {
+        guard try table.itemCountAndSize() == (reading.items.count, bytes) else {
             return "a backed-up table reports the wrong size"
         }
         if let former = self.previousRead(of: reading.source), former.restoreTime <= reading.restoreTime,
-            let later = try? timeline.table(
+            let later = try? timeline.pointInTimeTable(
                 at: table.restoreTime,
                 since: .init(nanoseconds: former.restoreTime)
             ),
@@ -142,9 +142,9 @@ struct BackupChecker {
         }
         let backup = MemoryBackupStore(table, of: archive.backupStore)
         let isCorrupt = self.random.chance(2, outOf: 3)
-        if isCorrupt { self.corrupt(backup) }
+        if isCorrupt { self.corruptBackup(backup) }
         do throws(ArchiveError) {
-            let items = try Self.items(of: try RestoreTimeline(backup).table(at: table.restoreTime))
+            let items = try Self.readItems(of: try RestoreTimeline(backup).pointInTimeTable(at: table.restoreTime))
             return items == reading.items ? nil : "a backup differs from its archive"
         } catch {
             return isCorrupt ? nil : "an undamaged backup cannot be read: \(error)"
@@ -155,10 +155,10 @@ struct BackupChecker {
     private static func applyChanges(
         to former: VersionHistoryOracle.TableContents,
         until table: PointInTimeTable
-    ) throws(ArchiveError) -> Items? {
-        var items: Items? = former.items
+    ) throws(ArchiveError) -> ItemsByKey? {
+        var items: ItemsByKey? = former.items
         for part in 0..<table.parts {
-            try table.changes(since: WallTime(nanoseconds: former.restoreTime), part: part) { change in
+            try table.forEachChange(since: WallTime(nanoseconds: former.restoreTime), part: part) { change in
                 if change.former?.bytes != items?[change.key.bytes] { items = nil }
                 items?[change.key.bytes] = change.current?.bytes
                 return true
@@ -170,13 +170,13 @@ struct BackupChecker {
     // MARK: Corruption
 
     /// Flips a bit of a log, of the manifest or of an item, or cuts a log short.
-    private mutating func corrupt(_ backupStore: MemoryBackupStore) {
+    private mutating func corruptBackup(_ backupStore: MemoryBackupStore) {
         let files = backupStore.files.keys.sorted()
-        let kind = self.random.below(files.isEmpty ? 2 : 6)
+        let kind = self.random.next(below: files.isEmpty ? 2 : 6)
         guard kind < 2 else {
-            let file = self.random.one(of: files)
+            let file = self.random.pick(from: files)
             let bytes = backupStore.files[file]!
-            let length = self.random.number(below: bytes.count)
+            let length = self.random.nextInt(below: bytes.count)
             backupStore.files[file] = kind == 2 ? Array(bytes.prefix(length)) : self.flippingRandomBit(bytes)
             return
         }
@@ -187,13 +187,13 @@ struct BackupChecker {
             copy.manifest = self.flippingRandomBit(copy.manifest)
         } else {
             let store = copy.stores[name]!.checkpoint()
-            var left = self.random.below(UInt64(store.count(.item) + 1))
+            var left = self.random.next(below: UInt64(store.keyCount(in: .item) + 1))
             var found: (key: [UInt8], value: [UInt8])?
             try? store.scan(.item, from: [], to: nil, reverse: false) { key, value in
                 if left == 0 { found = (Array(key), Array(value)) } else { left -= 1 }
                 return found == nil
             }
-            if let found { store.write(.item, found.key, self.flippingRandomBit(found.value)) }
+            if let found { store.writeImmediately(.item, key: found.key, value: self.flippingRandomBit(found.value)) }
             copy.stores[name] = store
         }
         backupStore.snapshots[id] = copy
@@ -201,7 +201,7 @@ struct BackupChecker {
 
     private mutating func flippingRandomBit(_ bytes: [UInt8]) -> [UInt8] {
         var bytes = bytes
-        bytes[self.random.number(below: bytes.count)] ^= 1 << self.random.below(8)
+        bytes[self.random.nextInt(below: bytes.count)] ^= 1 << self.random.next(below: 8)
         return bytes
     }
 }

@@ -51,7 +51,7 @@ public struct RestoreReport: Equatable, Sendable {
 
 extension ScenarioGenerator {
     /// Generates a backup plan for one seed in four, unless overridden.
-    static func backups(_ scenario: Scenario, _ given: Overrides) -> BackupPlan? {
+    static func generateBackupPlan(for scenario: Scenario, overrides given: Overrides) -> BackupPlan? {
         var swarm = ScenarioGenerator(seed: scenario.seed ^ 0xBAC0_02F6)
         let isDrawn = swarm.random.chance(1, outOf: 4) && given.faults == .swarm
         guard given.archives ?? isDrawn else { return nil }
@@ -60,7 +60,7 @@ extension ScenarioGenerator {
         plan.seed = swarm.random.next()
         plan.pause = swarm.logUniform(.milliseconds(40), .milliseconds(640))
         plan.appendTime = swarm.logUniform(.microseconds(50), .milliseconds(200))
-        plan.failedPercent = swarm.one(of: [0, 0, 2, 20])
+        plan.failedPercent = swarm.randomElement(of: [0, 0, 2, 20])
         return plan
     }
 }
@@ -101,7 +101,7 @@ extension BackupPlan {
     }
 
     /// Returns the plan for the cluster without this region.
-    func without(region: Int) -> BackupPlan {
+    func removingRegion(_ region: Int) -> BackupPlan {
         let moved = { (other: Int) in other > region ? other - 1 : other }
         var smaller = self
         smaller.continuousIn = self.continuousIn.filter { $0 != region }.map(moved)

@@ -18,25 +18,25 @@ final class BackupWorkload {
 
     private static let period: Nanoseconds = .milliseconds(100)
     /// The limit on random restores, each of which adds a table for the rest of the run.
-    private static let drawnRestoresMax = 4
+    private static let randomRestoresMax = 4
 
     let requests: BackgroundClient
     var checker: BackupChecker
     private let plan: BackupPlan
-    private let forms: WorkloadRequestBuilder
+    private let requestBuilder: WorkloadRequestBuilder
     private let tables: [RegionalTable]
     private let fail: (String) -> Void
     /// The latest archive of each entry in `tables`.
     private var archives: [SimulatedArchive?]
     private var archiveCount: UInt64 = 0
-    private var planned: [SimulatedRestore?]
-    private var drawn: [SimulatedRestore] = []
+    private var plannedRestores: [SimulatedRestore?]
+    private var randomRestores: [SimulatedRestore] = []
     private var isStopped = false
 
     init(
         _ plan: BackupPlan,
         _ scenario: Scenario,
-        _ clients: Clients,
+        _ clients: SimulatedClients,
         _ bank: BankWorkload?,
         fail: @escaping (String) -> Void
     ) {
@@ -51,15 +51,15 @@ final class BackupWorkload {
         self.checker = BackupChecker(bank, seed: ~plan.seed)
         self.checker.oracle.isStrong = scenario.strong != nil
         self.plan = plan
-        self.forms = clients.builder
+        self.requestBuilder = clients.builder
         self.tables = tables
         self.fail = fail
         self.archives = tables.map { _ in nil }
-        self.planned = plan.restores.map { _ in nil }
+        self.plannedRestores = plan.restores.map { _ in nil }
         clients.world.backupStore.appendTime = plan.appendTime
     }
 
-    private var restores: [SimulatedRestore] { self.planned.compactMap { $0 } + self.drawn }
+    private var restores: [SimulatedRestore] { self.plannedRestores.compactMap { $0 } + self.randomRestores }
     var reports: [RestoreReport] { self.restores.map(\.report) }
 
     // MARK: Phases
@@ -67,7 +67,7 @@ final class BackupWorkload {
     /// Enables the continuous backups that must exist before clients start.
     func enableInitialBackups() {
         for region in self.plan.continuousIn { self.enableArchive(region, isContinuous: true) }
-        self.poll()
+        self.pollArchives()
     }
 
     var isReady: Bool { self.archives.allSatisfy { $0?.backlog == nil } }
@@ -76,10 +76,10 @@ final class BackupWorkload {
         self.requests.world.backupStore.failedPercent = self.plan.failedPercent
         for (number, restore) in self.plan.restores.enumerated() {
             let restoreTime = WallTime(nanoseconds: self.requests.now.nanoseconds + restore.to)
-            self.requests.after(restore.at) { [unowned self] in
+            self.requests.schedule(after: restore.at) { [unowned self] in
                 guard let tracked = self.archives[restore.region] else { return }
-                self.planned[number] =
-                    self.restore(tracked, to: restoreTime, as: "planned-\(number)", in: restore.into)
+                self.plannedRestores[number] =
+                    self.startRestore(tracked, to: restoreTime, as: "planned-\(number)", in: restore.into)
             }
         }
         self.scheduleOperation()
@@ -92,7 +92,7 @@ final class BackupWorkload {
 
     /// Requires every archive to catch up to the present, after the final heal.
     func beginFinalReads() {
-        for case let tracked? in self.archives { self.read(tracked, at: self.requests.now) }
+        for case let tracked? in self.archives { self.readArchive(tracked, at: self.requests.now) }
     }
 
     /// A description of the first unfinished archive or restore, or nil if there is none.
@@ -106,19 +106,19 @@ final class BackupWorkload {
         return self.restores.lazy.compactMap(\.violation).first
     }
 
-    private func poll() {
-        for case let tracked? in self.archives { tracked.poll() }
+    private func pollArchives() {
+        for case let tracked? in self.archives { tracked.advancePendingWork() }
         if let text = self.restores.lazy.compactMap(\.rejection).first { self.fail(text) }
-        self.requests.after(Self.period) { [unowned self] in self.poll() }
+        self.requests.schedule(after: Self.period) { [unowned self] in self.pollArchives() }
     }
 
     // MARK: Operators
 
     private func scheduleOperation() {
         guard let pause = self.plan.pause else { return }
-        self.requests.after(1 + self.requests.random.below(2 * pause)) { [unowned self] in
+        self.requests.schedule(after: 1 + self.requests.random.next(below: 2 * pause)) { [unowned self] in
             guard !self.isStopped else { return }
-            self.runRandomOperation(on: self.requests.random.number(below: self.tables.count))
+            self.runRandomOperation(on: self.requests.random.nextInt(below: self.tables.count))
             self.scheduleOperation()
         }
     }
@@ -129,7 +129,7 @@ final class BackupWorkload {
             if let tracked = self.archives[target], let window = tracked.timeline.window {
                 self.checkContents(of: tracked, timeline: tracked.timeline, at: window.upperBound)
             }
-            for other in self.relatedTables(of: target)
+            for other in self.tablesBackedUp(with: target)
             where self.archives[other]?.stage ?? .disabled == .disabled {
                 self.enableArchive(other, isContinuous: self.requests.random.chance(3, outOf: 4))
             }
@@ -137,29 +137,29 @@ final class BackupWorkload {
         }
         // Keep an archive and its copies while a read waits, or a stuck read would go unnoticed.
         let isNeeded = tracked.isWaitedFor || self.plan.restores.contains { $0.region == target }
-        switch self.requests.random.number(below: 20) {
+        switch self.requests.random.nextInt(below: 20) {
         case 0 where !isNeeded: tracked.disable()
-        case 1...3: tracked.requestCopy()
+        case 1...3: tracked.requestSnapshot()
         case 4...5 where !isNeeded:
-            let span = 1 + self.requests.random.below(.seconds(8))
-            if let text = tracked.trim(keptFor: span) { self.fail("an archive \(text); \(tracked.name)") }
+            let span = 1 + self.requests.random.next(below: .seconds(8))
+            if let text = tracked.dropExpiredData(retention: span) { self.fail("an archive \(text); \(tracked.name)") }
         case 6...9
-        where tracked.table.name == WorkloadRequestBuilder.table && self.drawn.count < Self.drawnRestoresMax:
-            let region = self.requests.random.number(below: self.requests.world.plan.regions.count)
-            let name = "restored-\(self.drawn.count)"
-            self.drawn.append(self.restore(tracked, to: self.randomRestoreTime(of: tracked), as: name, in: region))
+        where tracked.table.name == WorkloadRequestBuilder.table && self.randomRestores.count < Self.randomRestoresMax:
+            let region = self.requests.random.nextInt(below: self.requests.world.plan.regions.count)
+            let name = "restored-\(self.randomRestores.count)"
+            self.randomRestores.append(self.startRestore(tracked, to: self.randomRestoreTime(of: tracked), as: name, in: region))
         default:
             for _ in 0..<4 {
                 let restoreTime = self.randomRestoreTime(of: tracked)
-                for other in self.relatedTables(of: target) {
-                    if let tracked = self.archives[other] { self.read(tracked, at: restoreTime) }
+                for other in self.tablesBackedUp(with: target) {
+                    if let tracked = self.archives[other] { self.readArchive(tracked, at: restoreTime) }
                 }
             }
         }
     }
 
     /// Returns the tables to back up together: all of the bank's tables, or just this one.
-    private func relatedTables(of target: Int) -> [Int] {
+    private func tablesBackedUp(with target: Int) -> [Int] {
         let bank = self.tables.indices.filter { BankWorkload.tables.contains(self.tables[$0].table) }
         return bank.contains(target) ? bank : [target]
     }
@@ -172,7 +172,7 @@ final class BackupWorkload {
         guard let record = known.first else { return }
         let former = self.archives[number]
         // Complete any reads that still wait for the previous archive.
-        former?.poll()
+        former?.advancePendingWork()
         self.archiveCount += 1
         self.archives[number] = SimulatedArchive(
             TableArchive(id: self.archiveCount, isContinuous: isContinuous),
@@ -190,47 +190,47 @@ final class BackupWorkload {
         let now = self.requests.now.nanoseconds
         let first = min(now, tracked.timeline.snapshots.first?.earliestRestoreTime.nanoseconds ?? now)
         let restoreTime: UInt64? =
-            switch self.requests.random.number(below: 8) {
+            switch self.requests.random.nextInt(below: 8) {
             case 0: now
-            case 1: first + self.requests.random.below(now - first + 1)
+            case 1: first + self.requests.random.next(below: now - first + 1)
             case 2: self.checker.previousRestoreTime(of: tracked.source)
             default:
                 self.checker.oracle.randomChangeTime(of: tracked.source, using: &self.requests.random).map {
                     $0
-                        - self.requests.random.below(
-                            1 << (10 + self.requests.random.number(below: 18))
+                        - self.requests.random.next(
+                            below: 1 << (10 + self.requests.random.nextInt(below: 18))
                         )
                 }
             }
         return WallTime(nanoseconds: min(now, max(first, restoreTime ?? now)))
     }
 
-    private func read(
+    private func readArchive(
         _ tracked: SimulatedArchive,
         at restoreTime: WallTime,
         then done: @escaping ([Item]?) -> Void = { _ in }
     ) {
-        tracked.wait(for: restoreTime) { [unowned self, unowned tracked] timeline in
+        tracked.waitUntilRestorable(to: restoreTime) { [unowned self, unowned tracked] timeline in
             done(timeline.map { self.checkContents(of: tracked, timeline: $0, at: restoreTime) })
         }
     }
 
     @discardableResult
     private func checkContents(of tracked: SimulatedArchive, timeline: RestoreTimeline, at restoreTime: WallTime) -> [Item] {
-        let (items, fault) = self.checker.read(tracked, timeline, at: restoreTime)
+        let (items, fault) = self.checker.readAndVerifyTable(tracked, timeline: timeline, at: restoreTime)
         if let fault { self.fail(fault) }
         return items
     }
 
-    private func restore(
+    private func startRestore(
         _ tracked: SimulatedArchive,
         to restoreTime: WallTime,
         as name: String,
         in region: Int
     ) -> SimulatedRestore {
         let isCalm = self.plan.pause == nil
-        let restore = SimulatedRestore(name, in: region, self.forms, isFaultFree: isCalm, self.requests)
-        self.read(tracked, at: restoreTime, then: restore.begin)
+        let restore = SimulatedRestore(name, in: region, self.requestBuilder, isFaultFree: isCalm, self.requests)
+        self.readArchive(tracked, at: restoreTime, then: restore.startLoad)
         return restore
     }
 }

@@ -12,7 +12,7 @@ final class SimulatedArchive {
     enum Stage { case enabled, disabling, disabled }
 
     /// A copy that waits for the logs to bring all its parts to the same time.
-    private struct PendingCopy {
+    private struct PendingSnapshot {
         var copy: TableBaseSnapshot
         var stores: [String: MemoryStore]
         var madeAt: Instant
@@ -23,7 +23,7 @@ final class SimulatedArchive {
 
     let archive: TableArchive
     let table: TableNameAndID
-    let source: VersionHistoryOracle.Source
+    let source: VersionHistoryOracle.RegionalTableID
     let backupStore = MemoryBackupStore()
     /// Whether a delayed request for an earlier archive may interrupt this one.
     let mayHaveGaps: Bool
@@ -34,8 +34,8 @@ final class SimulatedArchive {
     private unowned let requests: BackgroundClient
     private var isConfiguring = false
     /// The next copy must include all writes before this time.
-    private var copyWanted: WallTime?
-    private var unfinished: PendingCopy?
+    private var snapshotRequestedAt: WallTime?
+    private var unfinished: PendingSnapshot?
     /// The callers that wait for a restore time, and receive nil if it will never be available.
     private var waiters: [(moment: WallTime, since: Instant, tell: (RestoreTimeline?) -> Void)] = []
 
@@ -49,11 +49,11 @@ final class SimulatedArchive {
         let id = record.resourceID(in: requests.world.plan.regions[region].name)
         self.archive = archive
         self.table = TableNameAndID(name: record.name, id: id.text)
-        self.source = VersionHistoryOracle.Source(region: region, table: record.id)
+        self.source = VersionHistoryOracle.RegionalTableID(region: region, table: record.id)
         self.schema = record.schema
         self.mayHaveGaps = mayHaveGaps
         self.requests = requests
-        self.copyWanted = requests.now
+        self.snapshotRequestedAt = requests.now
         requests.world.backupStore.archives[archive.id] = self.backupStore
     }
 
@@ -70,11 +70,11 @@ final class SimulatedArchive {
 
     // MARK: Requests
 
-    func requestCopy() { self.copyWanted = self.copyWanted ?? self.requests.now }
+    func requestSnapshot() { self.snapshotRequestedAt = self.snapshotRequestedAt ?? self.requests.now }
 
     func disable() { if self.stage == .enabled { self.stage = .disabling } }
 
-    func wait(for restoreTime: WallTime, _ completion: @escaping (RestoreTimeline?) -> Void) {
+    func waitUntilRestorable(to restoreTime: WallTime, _ completion: @escaping (RestoreTimeline?) -> Void) {
         self.waiters.append((restoreTime, self.requests.world.now, completion))
     }
 
@@ -89,13 +89,13 @@ final class SimulatedArchive {
     }
 
     /// Drops data older than the retention period, and describes any restore times wrongly lost.
-    func trim(keptFor: Nanoseconds) -> String? {
+    func dropExpiredData(retention: Nanoseconds) -> String? {
         let (before, now) = (self.timeline, self.requests.now)
-        let expired = before.expiredSnapshotCount(ArchiveRetention(keptFor: keptFor, bytesMax: .max), now: now)
+        let expired = before.expiredSnapshotCount(ArchiveRetention(keptFor: retention, bytesMax: .max), now: now)
         for copy in before.snapshots.prefix(expired) { self.backupStore.snapshots[copy.id] = nil }
         for file in self.timeline.obsoleteFiles { self.backupStore.files[file] = nil }
         guard let window = before.window else { return nil }
-        let first = max(window.lowerBound, WallTime(nanoseconds: now.nanoseconds - keptFor))
+        let first = max(window.lowerBound, WallTime(nanoseconds: now.nanoseconds - retention))
         let left = self.timeline.window
         guard first <= window.upperBound,
             left?.contains(first) != true || left?.contains(window.upperBound) != true
@@ -106,15 +106,15 @@ final class SimulatedArchive {
     // MARK: Polling
 
     /// Advances pending work, several times per second.
-    func poll() {
+    func advancePendingWork() {
         let (world, region) = (self.requests.world, self.source.region)
         let isKnown = world.machines(in: region).contains {
-            $0.process?.loop.report(onArchive: self.archive.id) != nil
+            $0.process?.loop.archiveReport(for: self.archive.id) != nil
         }
         if self.stage == .disabling || self.stage == .enabled && !isKnown { self.sendConfiguration() }
-        if self.stage == .enabled, self.unfinished == nil { self.makeCopy() }
+        if self.stage == .enabled, self.unfinished == nil { self.startSnapshot() }
         guard self.unfinished != nil || !self.waiters.isEmpty else { return }
-        self.finishCopy()
+        self.finishSnapshot()
         self.resumeWaiters()
         let restoreTimes = self.waiters.map(\.moment) + [self.unfinished?.copy.earliestRestoreTime].compactMap { $0 }
         if let restoreTime = restoreTimes.max() { world.flushArchive(self.archive.id, in: region, to: restoreTime) }
@@ -135,32 +135,32 @@ final class SimulatedArchive {
         }
     }
 
-    private func makeCopy() {
-        guard let start = self.copyWanted else { return }
+    private func startSnapshot() {
+        guard let start = self.snapshotRequestedAt else { return }
         let world = self.requests.world
         let nodes = world.flushArchive(self.archive.id, in: self.source.region, to: start)
         guard !nodes.isEmpty else { return }
         // Trust any node's partition list, however stale its catalog is.
-        let wanted = self.requests.random.one(of: nodes).1.partitions
+        let wanted = self.requests.random.pick(from: nodes).1.partitions
         let held = nodes.map { machine, report in
-            wanted.filter { !machine.disk.isCorrupt && report.held[$0].map { $0 >= start } == true }
+            wanted.filter { !machine.disk.isCorrupt && report.watermarks[$0].map { $0 >= start } == true }
         }
-        guard let chosen = TableBaseSnapshot.chooseSources(of: wanted, among: held) else { return }
+        guard let chosen = TableBaseSnapshot.chooseSourceNodes(of: wanted, among: held) else { return }
         // Each node takes its checkpoint after a delay, unless it dies first.
         var stores: [String: MemoryStore] = [:]
         var left = chosen.count
-        self.copyWanted = nil
+        self.snapshotRequestedAt = nil
         for machine in chosen.map({ nodes[$0].0 }) {
-            self.requests.after(self.requests.random.below(.milliseconds(50))) {
-                stores[self.requests.world.name(machine.index)] =
+            self.requests.schedule(after: self.requests.random.next(below: .milliseconds(50))) {
+                stores[self.requests.world.nodeName(machine.index)] =
                     machine.isAlive ? machine.disk.items.checkpoint() : nil
                 left -= 1
-                if left == 0 { self.assembleCopy(of: wanted, from: stores) }
+                if left == 0 { self.assembleSnapshot(of: wanted, from: stores) }
             }
         }
     }
 
-    private func assembleCopy(of partitions: [PartitionID], from stores: [String: MemoryStore]) {
+    private func assembleSnapshot(of partitions: [PartitionID], from stores: [String: MemoryStore]) {
         let copy = try? TableBaseSnapshot(
             self.requests.random.next(),
             of: partitions,
@@ -168,20 +168,20 @@ final class SimulatedArchive {
             archive: self.archive.id,
             in: stores.keys.sorted().map { ($0, stores[$0]!) }
         )
-        guard let copy else { return self.requestCopy() }
-        self.unfinished = PendingCopy(copy: copy, stores: stores, madeAt: self.requests.world.now)
+        guard let copy else { return self.requestSnapshot() }
+        self.unfinished = PendingSnapshot(copy: copy, stores: stores, madeAt: self.requests.world.now)
     }
 
-    private func finishCopy() {
+    private func finishSnapshot() {
         guard let unfinished = self.unfinished else { return }
         if self.timeline.latestRestoreTime(from: unfinished.copy) != nil {
             self.backupStore.addSnapshot(unfinished.copy, unfinished.stores)
             // The next one is to be newer in every part: older logs may be dropped now.
-            if self.copyWanted != nil { self.copyWanted = self.requests.now }
+            if self.snapshotRequestedAt != nil { self.snapshotRequestedAt = self.requests.now }
             self.unfinished = nil
         } else if self.requests.world.now.since(unfinished.madeAt) > Self.timeout {
             self.unfinished = nil
-            self.requestCopy()
+            self.requestSnapshot()
         }
     }
 
@@ -190,7 +190,7 @@ final class SimulatedArchive {
         self.waiters = []
         for waiter in waiters {
             do throws(ArchiveError) {
-                _ = try timeline.table(at: waiter.moment)
+                _ = try timeline.pointInTimeTable(at: waiter.moment)
                 waiter.tell(timeline)
             } catch .unreached where self.stage != .disabled {
                 let isPassed = timeline.window.map { $0.upperBound >= waiter.moment } == true
@@ -199,7 +199,7 @@ final class SimulatedArchive {
                     continue
                 }
                 let isLate = self.requests.world.now.since(waiter.since) > Self.timeout
-                if self.mayHaveGaps, isLate { self.requestCopy() }
+                if self.mayHaveGaps, isLate { self.requestSnapshot() }
                 self.waiters.append(waiter)
             } catch {
                 waiter.tell(nil)

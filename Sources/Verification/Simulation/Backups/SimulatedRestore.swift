@@ -17,7 +17,7 @@ final class SimulatedRestore {
     private(set) var isOver = false
     private let name: String
     private let region: Int
-    private let forms: WorkloadRequestBuilder
+    private let requestBuilder: WorkloadRequestBuilder
     private unowned let requests: BackgroundClient
     /// Whether the job never dies and uses the batch size of a real one.
     private let isFaultFree: Bool
@@ -25,11 +25,11 @@ final class SimulatedRestore {
     private var items: [Item] = []
     private var table = TableNameAndID(name: "", id: "")
 
-    init(_ name: String, in region: Int, _ forms: WorkloadRequestBuilder, isFaultFree: Bool, _ requests: BackgroundClient) {
+    init(_ name: String, in region: Int, _ requestBuilder: WorkloadRequestBuilder, isFaultFree: Bool, _ requests: BackgroundClient) {
         self.report = RestoreReport(began: requests.world.now)
         self.name = name
         self.region = region
-        self.forms = forms
+        self.requestBuilder = requestBuilder
         self.isFaultFree = isFaultFree
         self.requests = requests
     }
@@ -38,18 +38,18 @@ final class SimulatedRestore {
 
     /// Starts the load, or finishes at once for nil, which means that the restore time is
     /// unavailable.
-    func begin(with items: [Item]?) {
+    func startLoad(with items: [Item]?) {
         guard let items else {
             self.isOver = true
             return
         }
         self.items = items
         self.report.items = items.count
-        let plan = self.forms.plan
+        let plan = self.requestBuilder.plan
         var request = CreateTableRequest(onDemand: self.name, schema: plan.schema)
         request.locals = plan.indexes.filter(\.kind.isLocal).map(\.definition)
         request.globals = self.globals.map { IndexRecord(definition: $0.definition) }
-        let load = TableLoad(job: self.name, restore: nil)
+        let load = TableLoadJob(job: self.name, restore: nil)
         self.sendWithRetries(.table(.archive(.beginLoad(request, load)))) { response in
             guard case .tableChanged(let table) = response else { return }
             self.table = TableNameAndID(name: self.name, id: table.id.text)
@@ -60,14 +60,14 @@ final class SimulatedRestore {
     /// One global index of each name that the source table ever had.
     private var globals: [TablePlan.Index] {
         IndexKind.allCases.compactMap { kind in
-            kind.isLocal ? nil : self.forms.plan.indexes.first { $0.kind == kind }
+            kind.isLocal ? nil : self.requestBuilder.plan.indexes.first { $0.kind == kind }
         }
     }
 
     private func sendItems(from first: Int, placing: UInt64?) {
         guard first < self.items.count else { return self.finishLoad(placing) }
         let most =
-            self.isFaultFree ? 1_000 : 1 + self.requests.random.number(below: 4 + self.items.count / 2)
+            self.isFaultFree ? 1_000 : 1 + self.requests.random.nextInt(below: 4 + self.items.count / 2)
         let request = LoadItemsRequest(self.table, Array(self.items[first...].prefix(most)))
         self.sendWithRetries(.load(request)) { response in
             guard case .preencoded(let body) = response, let reply = try? JSONValue(parsing: body),
@@ -88,23 +88,23 @@ final class SimulatedRestore {
             guard case .success = result else { return self.sendItems(from: 0, placing: nil) }
             self.sendWithRetries(.table(.describe(self.name))) { response in
                 guard case .table(let table) = response, table.status != .creating else {
-                    return self.requests.after(.milliseconds(50)) { self.finishLoad(placing) }
+                    return self.requests.schedule(after: .milliseconds(50)) { self.finishLoad(placing) }
                 }
                 self.report.ended = self.requests.world.now
-                self.writeThenSendLateBatch()
+                self.testDelayedLoadBatch()
             }
         }
     }
 
-    private func writeThenSendLateBatch() {
+    private func testDelayedLoadBatch() {
         // By raw wall clocks a client's write may lose to what was loaded.
-        guard !self.items.isEmpty, !self.isFaultFree, self.requests.world.plan.isHybrid else {
+        guard !self.items.isEmpty, !self.isFaultFree, self.requests.world.plan.usesHybridClocks else {
             self.isOver = true
             return
         }
-        let index = self.requests.random.number(below: self.items.count)
+        let index = self.requests.random.nextInt(below: self.items.count)
         let late = LoadItemsRequest(self.table, [self.items[index]])
-        self.items[index] = self.items[index].setting(TablePlan.Names.counter, -1)
+        self.items[index] = self.items[index].settingAttribute(TablePlan.AttributeNames.counter, to: -1)
         self.sendWithRetries(.write(ItemWrite(table: self.name, action: .put(self.items[index])))) { _ in
             self.requests.send(.load(late), in: self.region) { _ in self.isOver = true }
         }
@@ -131,35 +131,35 @@ final class SimulatedRestore {
         guard self.isOver else { return "a restore did not finish: \(self.name)" }
         guard self.report.ended != nil else { return nil }
         let world = self.requests.world
-        guard world.serves(self.name, in: self.region) else {
+        guard world.isTableAvailable(self.name, in: self.region) else {
             return "a restored table is unavailable: \(self.name)"
         }
-        var plan = self.forms.plan
+        var plan = self.requestBuilder.plan
         plan.indexes = plan.indexes.filter(\.kind.isLocal) + self.globals
-        var forms = self.forms
-        forms.table = self.name
+        var requestBuilder = self.requestBuilder
+        requestBuilder.table = self.name
         let faults = world.machines(in: self.region).lazy.compactMap {
-            self.itemViolation(on: $0) ?? world.localIndexViolation(plan: plan, builder: forms, on: $0)
+            self.checkRestoredItems(on: $0) ?? world.checkLocalIndexes(plan: plan, builder: requestBuilder, on: $0)
         }
-        return (faults.first ?? world.globalIndexViolation(plan: plan, builder: forms, region: self.region)).map {
+        return (faults.first ?? world.checkGlobalIndexes(plan: plan, builder: requestBuilder, region: self.region)).map {
             "a restored table differs from the data loaded and written: \(self.name): \($0)"
         }
     }
 
-    private func itemViolation(on machine: Machine) -> String? {
+    private func checkRestoredItems(on machine: SimulatedMachine) -> String? {
         let world = self.requests.world
         for replica in machine.process?.loop.node.reporter.servingReplicas(of: self.name) ?? [] {
             var held: [Item] = []
-            world.eachVersion(on: machine, replica.id) {
+            world.forEachStoredVersion(on: machine, in: replica.id) {
                 if let item = $0.record.item { held.append(item) }
             }
             let wanted = self.items.filter {
-                (try? ItemKey(self.forms.plan.schema, from: $0)).map {
+                (try? ItemKey(self.requestBuilder.plan.schema, from: $0)).map {
                     replica.range.contains($0.bytes)
                 } == true
             }
             guard held != wanted else { continue }
-            return "\(world.name(machine.index)) has \(held.count) items of \(wanted.count), "
+            return "\(world.nodeName(machine.index)) has \(held.count) items of \(wanted.count), "
                 + "\(held.count { !wanted.contains($0) }) of them wrong"
         }
         return nil

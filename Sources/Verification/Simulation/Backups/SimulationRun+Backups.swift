@@ -8,7 +8,7 @@ extension SimulationRun {
     func setUpBackups() {
         guard let backups = self.backups, !self.hasFailed else { return }
         backups.enableInitialBackups()
-        self.require(within: .seconds(30), or: "the table has no base snapshot after setup") {
+        self.waitOrFail(within: .seconds(30), message: "the table has no base snapshot after setup") {
             backups.isReady
         }
     }
@@ -22,17 +22,17 @@ extension SimulationRun {
         }
         guard !self.hasFailed else { return }
         let late = self.options.keepsHistory ? backups.checker.finalViolation : nil
-        if let text = late ?? backups.backlog { self.fail(.restore, text) }
+        if let text = late ?? backups.backlog { self.recordFailure(.restore, text) }
     }
 
     /// Reports an applied version to the backup checker, before any client gets a response.
-    func recordForBackupCheck(_ record: ApplyRecord, in region: RegionID) {
+    func recordForBackupCheck(_ record: AppliedWriteRecord, in region: RegionID) {
         guard let backups = self.backups else { return }
-        backups.checker.oracle.ingest(self.clients.history!, world: self.world)
-        var names: (key: KeyName, write: WriteName?)?
+        backups.checker.oracle.ingestNewEvents(self.clients.history!, world: self.world)
+        var names: (key: InternedKey, write: InternedWriteID?)?
         if record.table == WorkloadRequestBuilder.table {
             names = (
-                self.clients.keyName(stored: record.key), self.clients.observed(record.write).name
+                self.clients.internKey(stored: record.key), self.clients.observedValue(writeID: record.write).name
             )
         }
         let time = self.world.exactTime

@@ -25,14 +25,14 @@ extension WorkloadRequestBuilder {
     /// Except for updates, a written item has the state that the operation would leave.
     func targetItems(of operation: Operation) -> [CacheItemObservation] {
         switch operation {
-        case .getItem(let get): [self.observation(of: get.key)]
-        case .batchGetItem(let batch): batch.tables.flatMap(\.keys).map { self.observation(of: $0) }
-        case .transactGetItems(let read): read.gets.map { self.observation(of: $0.key) }
-        case .write(let write): [self.observation(of: write.key)]
-        case .batchWriteItem(let batch): batch.tables.flatMap(\.writes).map(self.observation)
+        case .getItem(let get): [self.makeItemObservation(of: get.key)]
+        case .batchGetItem(let batch): batch.tables.flatMap(\.keys).map { self.makeItemObservation(of: $0) }
+        case .transactGetItems(let read): read.gets.map { self.makeItemObservation(of: $0.key) }
+        case .write(let write): [self.makeItemObservation(of: write.key)]
+        case .batchWriteItem(let batch): batch.tables.flatMap(\.writes).map(self.makeItemObservation)
         case .transactWriteItems(let transaction):
             transaction.actions.compactMap {
-                if case .check = $0.action { nil } else { self.observation(of: $0.key) }
+                if case .check = $0.action { nil } else { self.makeItemObservation(of: $0.key) }
             }
         case .query, .scan, .statement, .table, .stream, .load, .immediate, .searchVectors: []
         }
@@ -40,7 +40,7 @@ extension WorkloadRequestBuilder {
 
     /// Returns the item states that a response reveals; for a page, the rows that name their
     /// writes.
-    func observations(of operation: Operation, reply: CacheReply) -> [CacheItemObservation] {
+    func observedItemStates(of operation: Operation, reply: CacheReply) -> [CacheItemObservation] {
         guard case .success(let response) = reply.outcome else { return [] }
         var found = self.targetItems(of: operation)
         switch response {
@@ -50,32 +50,32 @@ extension WorkloadRequestBuilder {
             found[0].write = found[0].write ?? reply.version?.write
             found[0].timestamp = reply.version?.timestamp
         case .batchGetItem(let result):
-            let shown = result.results.flatMap(\.items).map { self.observation(of: $0) }
+            let shown = result.results.flatMap(\.items).map { self.makeItemObservation(of: $0) }
             let left = result.unprocessed.flatMap(\.keys).map { self.historyKey(of: $0) }
             found.removeAll { left.contains($0.key) }
             found = found.map { requested in shown.first { $0.key == requested.key } ?? requested }
         case .batchWriteItem(let result):
-            let left = result.unprocessed.flatMap(\.writes).map { self.observation(of: $0).key }
+            let left = result.unprocessed.flatMap(\.writes).map { self.makeItemObservation(of: $0).key }
             found.removeAll { left.contains($0.key) }
         case .transactGetItems(let result):
             for (index, item) in result.items.enumerated() { found[index].write = item?.writeID }
             for (index, note) in result.versions.enumerated() { found[index].timestamp = note.timestamp }
         case .page(let page):
-            found = (page.items ?? []).map { self.observation(of: $0) }.filter { $0.write != nil }
+            found = (page.items ?? []).map { self.makeItemObservation(of: $0) }.filter { $0.write != nil }
         default: break
         }
         return found
     }
 
-    private func observation(of item: Item) -> CacheItemObservation {
+    private func makeItemObservation(of item: Item) -> CacheItemObservation {
         let names = self.plan.schema.attributes.map(\.name)
         let key = CacheKey(Self.table, key: item.projected(names))
         return CacheItemObservation(key: self.historyKey(of: item), cacheKey: key, write: item.writeID)
     }
 
-    private func observation(of write: BatchWrite) -> CacheItemObservation {
+    private func makeItemObservation(of write: BatchWrite) -> CacheItemObservation {
         switch write {
-        case .put(let item), .delete(let item): self.observation(of: item)
+        case .put(let item), .delete(let item): self.makeItemObservation(of: item)
         }
     }
 }

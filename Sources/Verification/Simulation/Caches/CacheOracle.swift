@@ -12,7 +12,7 @@ import Primitives
 /// return nothing older than a write that went through it.
 struct CacheOracle {
     /// A database request in flight.
-    struct Ticket {
+    struct PendingDatabaseRequest {
         fileprivate let operation: DynamoAPI.Operation
         fileprivate let nodeIndex: Int
         fileprivate let sentAt: Instant
@@ -22,7 +22,7 @@ struct CacheOracle {
     }
 
     /// An item's key and the name of a write; or the request for a page, and all that it shows.
-    private struct Version: Hashable {
+    private struct CachedVersion: Hashable {
         var key: [UInt8]
         var content: [UInt8]?
     }
@@ -30,14 +30,14 @@ struct CacheOracle {
     /// When a version was last requested and returned.
     ///
     /// Sequence numbers order the events that happen at the same instant.
-    private struct Fetch {
+    private struct DatabaseFetch {
         var sentAt = Instant.zero
         var sent = 0
         var responded = 0
         var timestamp: HybridTimestamp?
 
         /// Whether the version is certainly older than a write.
-        func precedes(_ write: Fetch) -> Bool {
+        func precedes(_ write: DatabaseFetch) -> Bool {
             if self.responded < write.sent { return true }
             guard self.sent < write.responded, let own = self.timestamp, let other = write.timestamp else {
                 return false
@@ -49,38 +49,38 @@ struct CacheOracle {
     /// The oracle's state for one incarnation of a node.
     private struct NodeState {
         /// The newest write to each key that completed here since the node became primary.
-        var floors: [[UInt8]: Fetch] = [:]
+        var newestWrites: [[UInt8]: DatabaseFetch] = [:]
         /// For each key, the number of writes in flight and when the last one began.
         var writes: [[UInt8]: (count: Int, sent: Int)] = [:]
         /// The sequence number of the last event that may have changed an item elsewhere.
-        var disturbed = 0
+        var lastExternalChange = 0
     }
 
     /// A read that a node has accepted.
-    private struct Read {
+    private struct PendingRead {
         let operation: DynamoAPI.Operation
         let at: Instant
-        let floors: [[UInt8]: Fetch]
+        let newestWrites: [[UInt8]: DatabaseFetch]
     }
 
     /// The first read that was served after its entry's TTL.
-    private(set) var overdue: String?
+    private(set) var ttlViolation: String?
     private let plan: CachePlan.Cluster
-    private let forms: WorkloadRequestBuilder
+    private let requestBuilder: WorkloadRequestBuilder
     /// Whether timestamps order an item's versions, which raw wall clocks do not guarantee.
     private let timestampsAreOrdered: Bool
     /// The maximum size of an item's entry.
     private let entryBytesMax: Int
     private var count = 0
-    private var fetches: [Version: Fetch] = [:]
+    private var fetches: [CachedVersion: DatabaseFetch] = [:]
     private var log: [(sighting: CacheItemObservation, sentAt: Instant, at: Instant)] = []
     private var nodeStates: [NodeState]
-    private var reads: [UInt64: Read] = [:]
+    private var reads: [UInt64: PendingRead] = [:]
 
-    init(_ plan: CachePlan.Cluster, _ clients: Clients) {
+    init(_ plan: CachePlan.Cluster, _ clients: SimulatedClients) {
         self.plan = plan
-        self.forms = clients.builder
-        self.timestampsAreOrdered = clients.world.plan.isHybrid
+        self.requestBuilder = clients.builder
+        self.timestampsAreOrdered = clients.world.plan.usesHybridClocks
         self.entryBytesMax = CacheLimits.entryOverheadBytes + clients.plan.padding + 256
         self.nodeStates = Array(repeating: NodeState(), count: plan.nodes)
     }
@@ -89,25 +89,25 @@ struct CacheOracle {
 
     mutating func nodeDied(_ nodeIndex: Int) { self.nodeStates[nodeIndex] = NodeState() }
 
-    mutating func recordExternalChange(_ nodeIndex: Int) { self.nodeStates[nodeIndex].disturbed = self.count }
+    mutating func recordExternalChange(_ nodeIndex: Int) { self.nodeStates[nodeIndex].lastExternalChange = self.count }
 
     /// The node has another term, or another primary.
     mutating func primaryChanged(at nodeIndex: Int) {
-        self.nodeStates[nodeIndex].floors = [:]
+        self.nodeStates[nodeIndex].newestWrites = [:]
         self.recordExternalChange(nodeIndex)
     }
 
     // MARK: Database responses
 
-    mutating func beginDatabaseRequest(_ operation: DynamoAPI.Operation, at nodeIndex: Int, now: Instant) -> Ticket {
+    mutating func beginDatabaseRequest(_ operation: DynamoAPI.Operation, at nodeIndex: Int, now: Instant) -> PendingDatabaseRequest {
         self.count += 1
         var isAlone = true
-        for subject in operation.isRead ? [] : self.forms.targetItems(of: operation) {
+        for subject in operation.isRead ? [] : self.requestBuilder.targetItems(of: operation) {
             let others = self.nodeStates[nodeIndex].writes[subject.key]?.count ?? 0
             self.nodeStates[nodeIndex].writes[subject.key] = (others + 1, self.count)
             isAlone = isAlone && others == 0
         }
-        return Ticket(
+        return PendingDatabaseRequest(
             operation: operation,
             nodeIndex: nodeIndex,
             sentAt: now,
@@ -120,7 +120,7 @@ struct CacheOracle {
     ///
     /// - Returns: A violation, if any.
     mutating func endDatabaseRequest(
-        _ ticket: Ticket,
+        _ ticket: PendingDatabaseRequest,
         reply: CacheReply?,
         node: CacheNode,
         hasRoom: Bool,
@@ -128,38 +128,38 @@ struct CacheOracle {
     ) -> String? {
         self.count += 1
         let (operation, nodeIndex) = (ticket.operation, ticket.nodeIndex)
-        var isAlone = ticket.beganAlone && self.nodeStates[nodeIndex].disturbed < ticket.sent
-        for subject in operation.isRead ? [] : self.forms.targetItems(of: operation) {
+        var isAlone = ticket.beganAlone && self.nodeStates[nodeIndex].lastExternalChange < ticket.sent
+        for subject in operation.isRead ? [] : self.requestBuilder.targetItems(of: operation) {
             self.nodeStates[nodeIndex].writes[subject.key]!.count -= 1
             isAlone = isAlone && self.nodeStates[nodeIndex].writes[subject.key]!.sent == ticket.sent
         }
         guard let reply else { return nil }
-        var fetch = Fetch(sentAt: ticket.sentAt, sent: ticket.sent, responded: self.count)
-        let observations = self.forms.observations(of: operation, reply: reply)
+        var fetch = DatabaseFetch(sentAt: ticket.sentAt, sent: ticket.sent, responded: self.count)
+        let observations = self.requestBuilder.observedItemStates(of: operation, reply: reply)
         self.log += observations.map { ($0, ticket.sentAt, now) }
-        if let page = Self.pageVersion(operation, reply) {
+        if let page = Self.extractPageVersion(operation, reply: reply) {
             self.recordFetch(of: page, fetch)
             return nil
         }
         for observation in observations {
             // All absences of an item count as one version, so it has no single timestamp.
             fetch.timestamp = self.timestampsAreOrdered && observation.write != nil ? observation.timestamp : nil
-            self.recordFetch(of: Version(key: observation.key, content: observation.write), fetch)
+            self.recordFetch(of: CachedVersion(key: observation.key, content: observation.write), fetch)
             guard !operation.isRead, node.isPrimary else { continue }
             fetch.timestamp = self.timestampsAreOrdered ? observation.timestamp : nil
-            if self.nodeStates[nodeIndex].floors[observation.key].map(fetch.precedes) != true {
-                self.nodeStates[nodeIndex].floors[observation.key] = fetch
+            if self.nodeStates[nodeIndex].newestWrites[observation.key].map(fetch.precedes) != true {
+                self.nodeStates[nodeIndex].newestWrites[observation.key] = fetch
             }
         }
-        if let text = self.staleEntryViolation(of: observations, at: nodeIndex, node.store, now: now) { return text }
+        if let text = self.findStaleEntry(of: observations, at: nodeIndex, in: node.store, now: now) { return text }
         if case .transactWriteItems = operation { return nil }
         guard !operation.isRead, node.isPrimary, isAlone, hasRoom else { return nil }
-        return self.missingWriteViolation(of: observations, sentAt: ticket.sentAt, in: node.store, now: now)
+        return self.checkWriteThrough(of: observations, sentAt: ticket.sentAt, in: node.store, now: now)
     }
 
-    private mutating func recordFetch(of version: Version, _ fetch: Fetch) {
-        let known = self.fetches[version] ?? Fetch()
-        self.fetches[version] = Fetch(
+    private mutating func recordFetch(of version: CachedVersion, _ fetch: DatabaseFetch) {
+        let known = self.fetches[version] ?? DatabaseFetch()
+        self.fetches[version] = DatabaseFetch(
             sentAt: max(known.sentAt, fetch.sentAt),
             sent: max(known.sent, fetch.sent),
             responded: fetch.responded,
@@ -168,29 +168,29 @@ struct CacheOracle {
     }
 
     /// Checks entries as they are stored, because few are read before they are replaced.
-    private func staleEntryViolation(of items: [CacheItemObservation], at nodeIndex: Int, _ store: CacheStore, now: Instant)
+    private func findStaleEntry(of items: [CacheItemObservation], at nodeIndex: Int, in store: CacheStore, now: Instant)
         -> String?
     {
         for var item in items {
             guard let entry = store.entry(item.cacheKey, now: now) else { continue }
             item.write = entry.item?.writeID
-            if let text = self.violation(in: item, floor: self.nodeStates[nodeIndex].floors[item.key]) {
+            if let text = self.checkCachedValue(of: item, newestWrite: self.nodeStates[nodeIndex].newestWrites[item.key]) {
                 return "holds \(text)"
             }
         }
         return nil
     }
 
-    private func violation(in item: CacheItemObservation, floor: Fetch?) -> String? {
-        guard let fetch = self.fetches[Version(key: item.key, content: item.write)] else {
+    private func checkCachedValue(of item: CacheItemObservation, newestWrite: DatabaseFetch?) -> String? {
+        guard let fetch = self.fetches[CachedVersion(key: item.key, content: item.write)] else {
             return "a value that the database never returned: \(item.text)"
         }
-        guard let floor, fetch.precedes(floor) else { return nil }
+        guard let newestWrite, fetch.precedes(newestWrite) else { return nil }
         return "a value older than a write through the cache: \(item.text)"
     }
 
     /// Checks that an uncontended write is in the primary's cache by the time of its response.
-    private func missingWriteViolation(of written: [CacheItemObservation], sentAt: Instant, in store: CacheStore, now: Instant)
+    private func checkWriteThrough(of written: [CacheItemObservation], sentAt: Instant, in store: CacheStore, now: Instant)
         -> String?
     {
         let lifetime = self.plan.itemLifetime
@@ -210,7 +210,7 @@ struct CacheOracle {
         for (number, (observation, sentAt, at)) in self.log.enumerated() {
             // No client's request has such a number.
             let id = (UInt64(region) + 1) << 48 + UInt64(number)
-            let key = history.names.key(observation.key, table: table)
+            let key = history.names.internKey(observation.key, table: table)
             let invocation = Invocation(
                 id: id,
                 client: 0,
@@ -221,7 +221,7 @@ struct CacheOracle {
             )
             history.append(.invoke(invocation))
             var completion = Completion(id: id, write: .nothing, time: at.nanoseconds)
-            if let write = observation.write { completion.write = .write(history.names.write(write)) }
+            if let write = observation.write { completion.write = .write(history.names.internWrite(write)) }
             completion.timestamp = observation.timestamp.map { HistoryTimestamp($0) }
             history.append(.ok(completion))
         }
@@ -229,49 +229,49 @@ struct CacheOracle {
 
     // MARK: Cache responses
 
-    mutating func recordRequest(_ id: UInt64, _ request: CacheRequest, at nodeIndex: Int, now: Instant) {
+    mutating func recordRequest(id: UInt64, _ request: CacheRequest, at nodeIndex: Int, now: Instant) {
         guard request.operation.isRead else { return }
-        var floors: [[UInt8]: Fetch] = [:]
-        for subject in self.forms.targetItems(of: request.operation) {
-            floors[subject.key] = self.nodeStates[nodeIndex].floors[subject.key]
+        var floors: [[UInt8]: DatabaseFetch] = [:]
+        for subject in self.requestBuilder.targetItems(of: request.operation) {
+            floors[subject.key] = self.nodeStates[nodeIndex].newestWrites[subject.key]
         }
-        self.reads[id] = Read(operation: request.operation, at: now, floors: floors)
+        self.reads[id] = PendingRead(operation: request.operation, at: now, newestWrites: floors)
     }
 
     /// - Returns: A violation, if any.
-    mutating func checkResponse(_ id: UInt64, _ reply: CacheReply) -> String? {
+    mutating func checkResponse(id: UInt64, reply: CacheReply) -> String? {
         guard let read = self.reads.removeValue(forKey: id) else { return nil }
-        if let page = Self.pageVersion(read.operation, reply) {
+        if let page = Self.extractPageVersion(read.operation, reply: reply) {
             guard let fetch = self.fetches[page] else {
                 return "returns a page that the database never returned"
             }
             self.checkTTL(of: read, fetch: fetch, lifetime: self.plan.pageLifetime, description: "a page")
             return nil
         }
-        for observation in self.forms.observations(of: read.operation, reply: reply) {
-            if let text = self.violation(in: observation, floor: read.floors[observation.key]) {
+        for observation in self.requestBuilder.observedItemStates(of: read.operation, reply: reply) {
+            if let text = self.checkCachedValue(of: observation, newestWrite: read.newestWrites[observation.key]) {
                 return "returns \(text)"
             }
             guard self.plan.itemLifetime > 0 else { continue }
-            let fetch = self.fetches[Version(key: observation.key, content: observation.write)]!
+            let fetch = self.fetches[CachedVersion(key: observation.key, content: observation.write)]!
             self.checkTTL(of: read, fetch: fetch, lifetime: self.plan.itemLifetime, description: observation.text)
         }
         return nil
     }
 
     private mutating func checkTTL(
-        of read: Read,
-        fetch: Fetch,
+        of read: PendingRead,
+        fetch: DatabaseFetch,
         lifetime: Nanoseconds,
         description what: @autoclosure () -> String
     ) {
         let late = read.at.since(fetch.sentAt + lifetime)
-        guard late > 0, self.overdue == nil else { return }
-        self.overdue = "an entry is served after its TTL: \(what()), \(late / 1_000) µs"
+        guard late > 0, self.ttlViolation == nil else { return }
+        self.ttlViolation = "an entry is served after its TTL: \(what()), \(late / 1_000) µs"
     }
 
     /// Returns the page in a response, or nil if it has none.
-    private static func pageVersion(_ operation: DynamoAPI.Operation, _ reply: CacheReply) -> Version? {
+    private static func extractPageVersion(_ operation: DynamoAPI.Operation, reply: CacheReply) -> CachedVersion? {
         guard case .success(.page(let page)) = reply.outcome else { return nil }
         // A cache always requests consumed capacity, so ignore that option.
         var normalized = operation
@@ -283,6 +283,6 @@ struct CacheOracle {
             normalized = .scan(scan)
         }
         let shown = (page.items ?? []) + [page.lastEvaluatedKey ?? Item()]
-        return Version(key: RequestWriter.request(normalized).body, content: shown.flatMap(\.bytes))
+        return CachedVersion(key: RequestWriter.encodeRequest(normalized).body, content: shown.flatMap(\.bytes))
     }
 }

@@ -33,7 +33,7 @@ public struct CachePlan: Equatable, Sendable {
     }
 
     /// Returns the plan for the cluster without this region.
-    func without(region: Int) -> CachePlan {
+    func removingRegion(_ region: Int) -> CachePlan {
         var smaller = self
         smaller.clusters.removeAll { $0.region == region }
         for index in smaller.clusters.indices where smaller.clusters[index].region > region {
@@ -56,13 +56,13 @@ public enum CacheNodeFault: Equatable, Sendable {
     case slow(Nanoseconds)
 
     /// Describes the fault on a given node.
-    func summary(region: String, node index: Int) -> String {
-        let name = SimulatedCacheCluster.name(region, index)
+    func describe(region: String, node index: Int) -> String {
+        let name = SimulatedCacheCluster.nodeName(region: region, index: index)
         switch self {
         case .crash: return "crash \(name)"
         case .freeze: return "freeze \(name)"
-        case .cut(let to): return "cut \(name) > \(SimulatedCacheCluster.name(region, to))"
-        case .stall(let to): return "stall \(name) > \(SimulatedCacheCluster.name(region, to))"
+        case .cut(let to): return "cut \(name) > \(SimulatedCacheCluster.nodeName(region: region, index: to))"
+        case .stall(let to): return "stall \(name) > \(SimulatedCacheCluster.nodeName(region: region, index: to))"
         case .slow(let time): return "slow \(name) \(time / 1_000_000) ms"
         }
     }
@@ -92,7 +92,7 @@ extension CachePlan {
     init(json: JSONValue, regions: Int) throws(ScenarioError) {
         self.init(clusters: [])
         for json in json["clusters"]?.array ?? [] {
-            var cluster = Cluster(region: try json.index("region", below: regions))
+            var cluster = Cluster(region: try json.requireIndex("region", below: regions))
             cluster.nodes = json["nodes"]?.int ?? cluster.nodes
             let (item, page) = (json["itemLifetime"]?.uint64, json["pageLifetime"]?.uint64)
             cluster.itemLifetime = min(item ?? cluster.itemLifetime, Self.timeMax)
@@ -127,9 +127,9 @@ extension CacheNodeFault {
         switch json["shape"]?.string {
         case "crash": self = .crash
         case "freeze": self = .freeze
-        case "cut": self = .cut(to: try json.index("to", below: CacheLimits.nodesMax))
-        case "stall": self = .stall(to: try json.index("to", below: CacheLimits.nodesMax))
-        case "slow": self = .slow(min(try json.number("time"), CachePlan.timeMax))
+        case "cut": self = .cut(to: try json.requireIndex("to", below: CacheLimits.nodesMax))
+        case "stall": self = .stall(to: try json.requireIndex("to", below: CacheLimits.nodesMax))
+        case "slow": self = .slow(min(try json.requireUInt64("time"), CachePlan.timeMax))
         default: throw ScenarioError("\"shape\" must be one of crash, freeze, cut, stall, slow")
         }
     }

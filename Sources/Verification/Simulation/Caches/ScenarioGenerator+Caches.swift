@@ -2,24 +2,24 @@ import Primitives
 
 extension ScenarioGenerator {
     /// Adds caches only on request, so that other seeds are unaffected.
-    static func addCaches(_ scenario: inout Scenario, _ given: Overrides) {
+    static func addCaches(to scenario: inout Scenario, overrides given: Overrides) {
         var swarm = ScenarioGenerator(seed: scenario.seed ^ 0xDA8_CAC4E)
         var breaks = swarm.random.chance(3, outOf: 4) && given.faults == .swarm
         if case .kinds(let kinds) = given.faults { breaks = kinds.contains(.cache) }
         guard given.caches || breaks && given.faults != .swarm else { return }
-        let plan = swarm.caches(scenario.workload)
+        let plan = swarm.generateCachePlan(scenario.workload)
         scenario.caches = plan
         // Only eventually consistent reads can be hits.
         if given.readPercent == nil {
             scenario.workload.mix.eventualGet += scenario.workload.mix.total
         }
-        if breaks { scenario.faults += swarm.faults(plan, scenario.duration) }
+        if breaks { scenario.faults += swarm.generateCacheFaults(plan, duration: scenario.duration) }
     }
 
-    private mutating func caches(_ load: WorkloadPlan) -> CachePlan {
+    private mutating func generateCachePlan(_ load: WorkloadPlan) -> CachePlan {
         let regions = load.regions
         var cluster = CachePlan.Cluster(region: regions[0])
-        cluster.nodes = self.one(of: [1, 2, 3, 3, 3, 5])
+        cluster.nodes = self.randomElement(of: [1, 2, 3, 3, 3, 5])
         cluster.itemLifetime = self.randomTTL()
         cluster.pageLifetime = self.randomTTL()
         // An unused page TTL would only widen the staleness bound.
@@ -30,9 +30,9 @@ extension ScenarioGenerator {
             cluster.region = region
             plan.clusters.append(cluster)
         }
-        plan.bypassPercent = self.one(of: [0, 0, 5, 40])
+        plan.bypassPercent = self.randomElement(of: [0, 0, 5, 40])
         // Responses overtake each other only if latency is high relative to the request interval.
-        plan.latencyMax = .microseconds(self.one(of: [200, 5_000, 50_000, 200_000]))
+        plan.latencyMax = .microseconds(self.randomElement(of: [200, 5_000, 50_000, 200_000]))
         return plan
     }
 
@@ -40,26 +40,26 @@ extension ScenarioGenerator {
         self.random.chance(1, outOf: 6) ? 0 : self.logUniform(.milliseconds(20), .seconds(10))
     }
 
-    private mutating func faults(_ plan: CachePlan, _ duration: Nanoseconds) -> [PlannedFault] {
+    private mutating func generateCacheFaults(_ plan: CachePlan, duration: Nanoseconds) -> [PlannedFault] {
         let gap = self.logUniform(.milliseconds(100), .seconds(3))
         var planned: [PlannedFault] = []
-        var at = self.random.below(min(gap, duration / 2 + 1))
+        var at = self.random.next(below: min(gap, duration / 2 + 1))
         while at < duration, planned.count < 2_000 {
-            let cluster = self.one(of: plan.clusters)
+            let cluster = self.randomElement(of: plan.clusters)
             let nodes = UInt64(cluster.nodes)
             // The first is the primary, unless something has happened to it.
-            let node = self.one(of: [0, self.random.below(nodes)])
-            let other = Int((node + 1 + self.random.below(max(1, nodes - 1))) % nodes)
+            let node = self.randomElement(of: [0, self.random.next(below: nodes)])
+            let other = Int((node + 1 + self.random.next(below: max(1, nodes - 1))) % nodes)
             let delay = self.logUniform(.milliseconds(1), .seconds(1))
             let choices: [CacheNodeFault] = [
                 .crash, .freeze, .slow(delay), .stall(to: other), .cut(to: other), .cut(to: other),
             ]
-            let cacheFault = self.one(of: nodes > 1 ? choices : Array(choices[..<3]))
+            let cacheFault = self.randomElement(of: nodes > 1 ? choices : Array(choices[..<3]))
             // Some faults outlast the failure detector's timeout.
             let lasts = self.logUniform(.milliseconds(20), .seconds(6))
             let fault = Fault.cache(region: cluster.region, place: Int(node), cacheFault)
             planned.append(PlannedFault(at: at, lasts: lasts, fault: fault))
-            at += 1 + self.random.below(2 * gap)
+            at += 1 + self.random.next(below: 2 * gap)
         }
         return planned
     }

@@ -13,7 +13,7 @@ final class SimulatedCacheCluster {
         var inbox: [CacheEvent] = []
         var waiting: [UInt64: (CacheReply) -> Void] = [:]
         /// The requests in flight, with the oracle's ticket for each that went to the database.
-        var outgoingRequests: [UInt64: CacheOracle.Ticket?] = [:]
+        var outgoingRequests: [UInt64: CacheOracle.PendingDatabaseRequest?] = [:]
 
         init(_ index: Int, _ node: CacheNode) {
             self.index = index
@@ -22,7 +22,7 @@ final class SimulatedCacheCluster {
     }
 
     /// A one-way connection between nodes that delivers everything in order until it breaks.
-    private struct Stream {
+    private struct PeerStream {
         /// The messages in flight, each with the number of changes sent up to it.
         var messages: [(due: Instant, event: CacheEvent, changes: Int)] = []
         /// The number of changes sent, including lost ones.
@@ -39,20 +39,20 @@ final class SimulatedCacheCluster {
     private(set) var oracle: CacheOracle
     private let latencyMax: Nanoseconds
     private var settings = CacheSettings()
-    private let clients: Clients
+    private let clients: SimulatedClients
     private let scheduler: BackgroundClient
     private let fail: (String) -> Void
     private var processes: [Process?]
     /// By sender, then receiver.
-    private var streams: [[Stream]]
+    private var streams: [[PeerStream]]
     private var activeFaults: [[CacheNodeFault]]
     private var requests: UInt64 = 0
 
     init(
         _ plan: CachePlan.Cluster,
         latencyMax: Nanoseconds,
-        bug: Bug?,
-        _ clients: Clients,
+        bug: InjectedBug?,
+        _ clients: SimulatedClients,
         _ scheduler: BackgroundClient,
         fail: @escaping (String) -> Void
     ) {
@@ -63,7 +63,7 @@ final class SimulatedCacheCluster {
         self.scheduler = scheduler
         self.fail = fail
         self.processes = Array(repeating: nil, count: plan.nodes)
-        self.streams = self.processes.map { _ in Array(repeating: Stream(), count: plan.nodes) }
+        self.streams = self.processes.map { _ in Array(repeating: PeerStream(), count: plan.nodes) }
         self.activeFaults = self.processes.map { _ in [] }
         self.settings.itemLifetime = plan.itemLifetime
         self.settings.pageLifetime = plan.pageLifetime
@@ -71,21 +71,21 @@ final class SimulatedCacheCluster {
         self.settings.bug = bug
     }
 
-    static func name(_ region: String, _ index: Int) -> String {
+    static func nodeName(region: String, index: Int) -> String {
         "\(region)-dax-\(Unicode.Scalar(UInt8(ascii: "a") + UInt8(index)))"
     }
 
-    private var world: World { self.scheduler.world }
+    private var world: SimulatedCluster { self.scheduler.world }
     private var nodeIndexes: Range<Int> { self.processes.indices }
     var liveNodes: [Int] { self.nodeIndexes.filter { self.processes[$0] != nil } }
 
-    private func name(_ index: Int) -> String {
-        Self.name(self.world.plan.regions[self.plan.region].name, index)
+    private func nodeName(at index: Int) -> String {
+        Self.nodeName(region: self.world.plan.regions[self.plan.region].name, index: index)
     }
 
     /// Returns the latency of a message that a node sends now.
     private func randomLatency(from index: Int) -> Nanoseconds {
-        var time = self.scheduler.random.below(self.latencyMax + 1)
+        var time = self.scheduler.random.next(below: self.latencyMax + 1)
         for case .slow(let delay) in self.activeFaults[index] { time += delay }
         return time
     }
@@ -104,29 +104,29 @@ final class SimulatedCacheCluster {
         }
         for index in self.nodeIndexes {
             let isDown = self.activeFaults[index].contains(.crash)
-            if isDown, let process = self.processes[index] { self.kill(process) }
-            if !isDown, self.processes[index] == nil { self.boot(index) }
+            if isDown, let process = self.processes[index] { self.killNode(process) }
+            if !isDown, self.processes[index] == nil { self.startNode(index) }
         }
         for from in self.nodeIndexes {
             for to in self.nodeIndexes where to != from {
                 let isCut = self.activeFaults[from].contains(.cut(to: to))
                 if isCut, !self.streams[from][to].isCut { self.closeStream(from: from, to: to) }
                 self.streams[from][to].isCut = isCut
-                self.deliver(from: from, to: to)
+                self.deliverDueMessages(from: from, to: to)
             }
             if let process = self.processes[from] { self.drainInbox(process) }
         }
     }
 
-    private func boot(_ index: Int) {
+    private func startNode(_ index: Int) {
         let (members, now) = (Array(self.nodeIndexes), self.world.now)
         let node = CacheNode(position: index, members: members, settings: self.settings, now: now)
         let process = Process(index, node)
         self.processes[index] = process
-        self.scheduleTick(process, after: self.scheduler.random.below(CacheLimits.tick))
+        self.scheduleTick(process, after: self.scheduler.random.next(below: CacheLimits.tick))
     }
 
-    private func kill(_ process: Process) {
+    private func killNode(_ process: Process) {
         self.processes[process.index] = nil
         self.oracle.nodeDied(process.index)
         for other in self.nodeIndexes where other != process.index {
@@ -139,7 +139,7 @@ final class SimulatedCacheCluster {
     }
 
     private func scheduleTick(_ process: Process, after span: Nanoseconds) {
-        self.scheduler.after(span) { [unowned self] in
+        self.scheduler.schedule(after: span) { [unowned self] in
             guard self.processes[process.index] === process else { return }
             self.scheduleTick(process, after: CacheLimits.tick)
             // A frozen process gets a single tick when it resumes, somewhere among its queued
@@ -153,7 +153,7 @@ final class SimulatedCacheCluster {
     // MARK: Steps
 
     /// Sends a request to a live node, and calls `done` once with the response.
-    func serve(_ request: CacheRequest, at index: Int, _ done: @escaping (CacheReply) -> Void) {
+    func serveRequest(_ request: CacheRequest, at index: Int, _ done: @escaping (CacheReply) -> Void) {
         let process = self.processes[index]!
         self.requests += 1
         process.waiting[self.requests] = done
@@ -170,15 +170,15 @@ final class SimulatedCacheCluster {
         guard !self.activeFaults[process.index].contains(.freeze) else { return }
         let events = process.inbox
         process.inbox = []
-        for event in events { self.step(event, process) }
+        for event in events { self.handleEvent(event, on: process) }
     }
 
-    private func step(_ event: CacheEvent, _ process: Process) {
+    private func handleEvent(_ event: CacheEvent, on process: Process) {
         let (index, now) = (process.index, self.world.now)
-        var ticket: CacheOracle.Ticket?
+        var ticket: CacheOracle.PendingDatabaseRequest?
         var reply: CacheReply?
         switch event {
-        case .request(let id, let request): self.oracle.recordRequest(id, request, at: index, now: now)
+        case .request(let id, let request): self.oracle.recordRequest(id: id, request, at: index, now: now)
         case .response(let requestID, _), .undelivered(let requestID):
             guard let known = process.outgoingRequests.removeValue(forKey: requestID) else { return }
             ticket = known
@@ -191,12 +191,12 @@ final class SimulatedCacheCluster {
         let evicted = process.node.store.evicted
         var effects: [CacheEffect] = []
         process.node.step(event, now: now, into: &effects)
-        self.world.trace.record(
+        self.world.trace.recordEvent(
             at: now,
             node: self.world.machines.count,
             .turn,
             detail: UInt64(effects.count),
-            text: "\(self.name(index)) \(event.summary)"
+            text: "\(self.nodeName(at: index)) \(event.summary)"
         )
         if before != (process.node.term, process.node.primary) { self.oracle.primaryChanged(at: index) }
         if let ticket {
@@ -206,24 +206,24 @@ final class SimulatedCacheCluster {
         if process.node.store.bytes > self.plan.bytesMax {
             self.reportViolation("exceeds its memory limit", at: index)
         }
-        for effect in effects { self.perform(effect, of: process) }
+        for effect in effects { self.performEffect(effect, of: process) }
     }
 
     private func reportViolation(_ text: String?, at index: Int) {
-        if let text { self.fail("\(self.name(index)) \(text)") }
+        if let text { self.fail("\(self.nodeName(at: index)) \(text)") }
     }
 
-    private func perform(_ effect: CacheEffect, of process: Process) {
+    private func performEffect(_ effect: CacheEffect, of process: Process) {
         switch effect {
         case .respond(let id, let reply):
             guard let done = process.waiting.removeValue(forKey: id) else {
                 return self.reportViolation("responds to a request twice", at: process.index)
             }
-            self.reportViolation(self.oracle.checkResponse(id, reply), at: process.index)
+            self.reportViolation(self.oracle.checkResponse(id: id, reply: reply), at: process.index)
             done(reply)
         case .sendRequest(let number, let operation, let other):
             self.sendRequest(number, operation: operation, to: other, from: process)
-        case .send(let message, let other): self.send(message, from: process.index, to: other)
+        case .send(let message, let other): self.sendMessage(message, from: process.index, to: other)
         }
     }
 
@@ -235,20 +235,20 @@ final class SimulatedCacheCluster {
         let ticket =
             other == nil ? self.oracle.beginDatabaseRequest(operation, at: index, now: self.world.now) : nil
         process.outgoingRequests.updateValue(ticket, forKey: number)
-        self.scheduler.after(Self.timeout) { [unowned self] in
+        self.scheduler.schedule(after: Self.timeout) { [unowned self] in
             self.enqueue(.response(number, CacheReply(.failure(.internalServer))), to: process)
         }
         let done = { [unowned self] (reply: CacheReply?) in
-            self.scheduler.after(self.randomLatency(from: other ?? index)) { [unowned self] in
+            self.scheduler.schedule(after: self.randomLatency(from: other ?? index)) { [unowned self] in
                 self.enqueue(reply.map { .response(number, $0) } ?? .undelivered(number), to: process)
             }
         }
         // The request arrives even if its sender has died.
-        self.scheduler.after(self.randomLatency(from: index)) { [unowned self] in
+        self.scheduler.schedule(after: self.randomLatency(from: index)) { [unowned self] in
             guard let other else { return self.sendToGateway(operation, done) }
             guard self.processes[other] != nil else { return done(nil) }
             let schemas = [WorkloadRequestBuilder.table: self.clients.plan.table.schema]
-            self.serve(
+            self.serveRequest(
                 CacheRequest(operation, schemas: schemas, isForwarded: true),
                 at: other,
                 done
@@ -260,7 +260,7 @@ final class SimulatedCacheCluster {
     private func sendToGateway(_ operation: Operation, _ done: @escaping (CacheReply?) -> Void) {
         let unavailable = CacheReply(.failure(ServiceError(.serviceUnavailable, "No node answers")))
         let passOn = { [unowned self] in
-            guard let machine = self.world.nextMachine(of: self.plan.region) else {
+            guard let machine = self.world.nextHealthyMachine(in: self.plan.region) else {
                 return done(unavailable)
             }
             self.clients.sendAdminRequest(operation, at: machine) { result in
@@ -272,9 +272,9 @@ final class SimulatedCacheCluster {
                 }
             }
         }
-        switch self.clients.endpoints[self.plan.region] {
+        switch self.clients.endpointFaults[self.plan.region] {
         case nil: passOn()
-        case .slow(let latency): self.scheduler.after(latency, passOn)
+        case .slow(let latency): self.scheduler.schedule(after: latency, passOn)
         case .reject: done(nil)
         case .errors: done(unavailable)
         case .silent: break
@@ -286,7 +286,7 @@ final class SimulatedCacheCluster {
     // MARK: Streams
 
     /// Sends a message after encoding and decoding it.
-    private func send(_ message: CacheMessage, from: Int, to: Int) {
+    private func sendMessage(_ message: CacheMessage, from: Int, to: Int) {
         if message.change != nil { self.streams[from][to].changes += 1 }
         guard !self.streams[from][to].isCut else { return }
         let bytes = message.encoded
@@ -299,7 +299,7 @@ final class SimulatedCacheCluster {
     private func closeStream(from: Int, to: Int) {
         guard !self.streams[from][to].isCut else { return }
         let count = self.streams[from][to].messages.count
-        self.streams[from][to].messages.removeLast(self.scheduler.random.number(below: count + 1))
+        self.streams[from][to].messages.removeLast(self.scheduler.random.nextInt(below: count + 1))
         self.scheduleDelivery(.disconnected(from), from: from, to: to)
     }
 
@@ -308,10 +308,10 @@ final class SimulatedCacheCluster {
         let latency = self.randomLatency(from: from)
         let changes = self.streams[from][to].changes
         self.streams[from][to].messages.append((self.world.now + latency, event, changes))
-        self.scheduler.after(latency) { [unowned self] in self.deliver(from: from, to: to) }
+        self.scheduler.schedule(after: latency) { [unowned self] in self.deliverDueMessages(from: from, to: to) }
     }
 
-    private func deliver(from: Int, to: Int) {
+    private func deliverDueMessages(from: Int, to: Int) {
         guard !self.activeFaults[from].contains(.stall(to: to)), let process = self.processes[to]
         else { return }
         while let parcel = self.streams[from][to].messages.first, parcel.due <= self.world.now {
@@ -325,15 +325,15 @@ final class SimulatedCacheCluster {
                 let primary = self.processes[from], primary.node.isPrimary,
                 primary.node.term == message.term, process.node.term == message.term
             else { continue }
-            self.reportViolation(self.difference(process, from: primary, Self.comparedEntries), at: to)
+            self.reportViolation(self.findDivergence(of: process, from: primary, limit: Self.comparedEntries), at: to)
         }
     }
 
     // MARK: Invariants
 
-    private func difference(_ replica: Process, from primary: Process, _ count: Int) -> String? {
+    private func findDivergence(of replica: Process, from primary: Process, limit count: Int) -> String? {
         let now = self.world.now
-        for held in replica.node.store.recent(count, now: now) {
+        for held in replica.node.store.mostRecentEntries(limit: count, now: now) {
             guard let entry = primary.node.store.entry(held.key, now: now),
                 entry.content != held.entry.content
             else { continue }
@@ -349,7 +349,7 @@ final class SimulatedCacheCluster {
         let processes = self.processes.compactMap { $0 }
         let primary = processes.first { $0.node.isPrimary }
         for process in processes {
-            let (node, name) = (process.node, self.name(process.index))
+            let (node, name) = (process.node, self.nodeName(at: process.index))
             guard let primary, node.primary == primary.index, node.term == primary.node.term else {
                 return "\(name) disagrees with the other nodes about the primary"
             }
@@ -357,7 +357,7 @@ final class SimulatedCacheCluster {
                 return "\(name) never becomes idle"
             }
             let fault =
-                node.checkInvariants().first ?? self.difference(process, from: primary, .max)
+                node.checkInvariants().first ?? self.findDivergence(of: process, from: primary, limit: .max)
             if let fault { return "\(name) \(fault)" }
         }
         return nil

@@ -8,7 +8,7 @@ import Primitives
 final class SimulatedCacheLayer {
     let plan: CachePlan
     let scheduler: BackgroundClient
-    private let clients: Clients
+    private let clients: SimulatedClients
     private let clusters: [SimulatedCacheCluster]
     /// The ids of the operations that were cache hits, and of those that were misses.
     private(set) var hits: Set<UInt64> = []
@@ -17,9 +17,9 @@ final class SimulatedCacheLayer {
     /// Creates the caches, which report violations to `fail`.
     init(
         _ plan: CachePlan,
-        _ clients: Clients,
+        _ clients: SimulatedClients,
         seed: UInt64,
-        bug: Bug?,
+        bug: InjectedBug?,
         fail: @escaping (String) -> Void
     ) {
         let seed = seed ^ 0xCAC4_E5ED
@@ -30,7 +30,7 @@ final class SimulatedCacheLayer {
         self.clusters = plan.clusters.map {
             SimulatedCacheCluster($0, latencyMax: plan.latencyMax, bug: bug, clients, scheduler, fail: fail)
         }
-        clients.cacheInterceptor = { [unowned self] in self.intercept($0) }
+        clients.cacheInterceptor = { [unowned self] in self.routeThroughCache($0) }
     }
 
     /// Applies the active faults to the nodes, starting the nodes on the first call.
@@ -42,28 +42,28 @@ final class SimulatedCacheLayer {
     var quiescenceViolation: String? { self.clusters.lazy.compactMap(\.quiescenceViolation).first }
 
     /// The first entry that was served after its TTL, if any.
-    var overdue: String? { self.clusters.lazy.compactMap(\.oracle.overdue).first }
+    var ttlViolation: String? { self.clusters.lazy.compactMap(\.oracle.ttlViolation).first }
 
     /// Routes a client's request through a cache if applicable, and returns whether it did.
-    private func intercept(_ pending: Clients.PendingRequest) -> Bool {
-        guard let cluster = self.clusters.first(where: { $0.plan.region == pending.drawn.region }),
+    private func routeThroughCache(_ pending: SimulatedClients.PendingRequest) -> Bool {
+        guard let cluster = self.clusters.first(where: { $0.plan.region == pending.generated.region }),
             CacheRequest.tablesWithPuts(of: pending.operation) != nil,
             !self.scheduler.random.chance(self.plan.bypassPercent, outOf: 100)
         else { return false }
         let living = cluster.liveNodes
         guard !living.isEmpty else {
-            self.clients.finish(pending.id, .refused("ConnectionRefused"))
+            self.clients.finishRequest(pending.id, outcome: .refused("ConnectionRefused"))
             return true
         }
         let schemas = [WorkloadRequestBuilder.table: self.clients.plan.table.schema]
-        let index = self.scheduler.random.one(of: living)
-        cluster.serve(CacheRequest(pending.operation, schemas: schemas), at: index) {
+        let index = self.scheduler.random.pick(from: living)
+        cluster.serveRequest(CacheRequest(pending.operation, schemas: schemas), at: index) {
             [unowned self] reply in self.respond(to: pending, with: reply)
         }
         return true
     }
 
-    private func respond(to pending: Clients.PendingRequest, with reply: CacheReply) {
+    private func respond(to pending: SimulatedClients.PendingRequest, with reply: CacheReply) {
         let ids = [pending.id] + pending.parts.map(\.id)
         switch reply.source {
         case .hit: self.hits.formUnion(ids)
@@ -72,10 +72,10 @@ final class SimulatedCacheLayer {
         }
         switch reply.outcome {
         case .success(let response):
-            self.clients.handleResponse(pending.id, .success(response, reply.version))
+            self.clients.handleResponse(to: pending.id, .success(response, reply.version))
         case .failure(let error) where error.kind == .serviceUnavailable:
-            self.clients.finish(pending.id, .refused("ServiceUnavailableException"))
-        case .failure(let error): self.clients.handleResponse(pending.id, .failure(error))
+            self.clients.finishRequest(pending.id, outcome: .refused("ServiceUnavailableException"))
+        case .failure(let error): self.clients.handleResponse(to: pending.id, .failure(error))
         }
     }
 
@@ -103,6 +103,6 @@ extension SimulationRun {
     func waitForIdleCaches() {
         guard let caches = self.caches else { return }
         _ = self.wait(self.scenario.livenessTimeout) { caches.quiescenceViolation == nil }
-        if !self.hasFailed, let text = caches.quiescenceViolation { self.fail(.cache, text) }
+        if !self.hasFailed, let text = caches.quiescenceViolation { self.recordFailure(.cache, text) }
     }
 }

@@ -16,14 +16,14 @@ struct RaftSafetyChecks {
     }
 
     /// The combined observations of all replicas of one group.
-    private struct Record {
+    private struct GroupObservations {
         let key: GroupKey
         /// The leader of each term, in an array because terms are few.
         var leaders: [(term: Term, replica: ReplicaID)] = []
         /// Hashes of entries by position, with the term before them.
-        var entries: [Position: UInt64] = [:]
+        var entries: [IndexAndTerm: UInt64] = [:]
         /// The entry committed at each index, which must never change.
-        var committed: [UInt64: Position] = [:]
+        var committed: [UInt64: IndexAndTerm] = [:]
         /// By rising terms: the highest index known to be committed in it or before.
         var commits: [(term: Term, index: LogIndex)] = []
         /// Machines whose replica leads now, in some term.
@@ -32,46 +32,46 @@ struct RaftSafetyChecks {
         var applied: [(machine: Int, incarnation: UInt32, latest: LogIndex, lost: LogIndex)] = []
     }
 
-    private struct Position: Hashable {
+    private struct IndexAndTerm: Hashable {
         var index: UInt64
         var term: UInt64
     }
 
     /// A replica's state after its machine's last turn.
     private struct ReplicaState {
-        var view: GroupView
+        var view: RaftReplicaView
         /// Everything in its log up to here was compared.
         var compared: LogIndex
         /// The index of its group in `records`.
         var record: Int
     }
 
-    private var records: [Record] = []
+    private var records: [GroupObservations] = []
     /// The index of each group in `records`.
     private var indexes: [GroupKey: Int] = [:]
     /// Groups that several machines lead, each in a term of its own.
     private var contested: [Int] = []
     /// By machine and slot.
     private var seen: [[ReplicaState?]]
-    private var moves = RebalanceSafetyChecks()
+    private var rebalanceChecks = RebalanceSafetyChecks()
     private(set) var violations: [String] = []
 
     init(machines: Int) { self.seen = [[ReplicaState?]](repeating: [], count: machines) }
 
-    mutating func forget(_ machine: Machine) {
-        for slot in self.seen[machine.index].indices { self.forget(slot, of: machine) }
+    mutating func forgetReplicas(on machine: SimulatedMachine) {
+        for slot in self.seen[machine.index].indices { self.forgetReplica(slot: slot, on: machine) }
         self.seen[machine.index] = []
-        self.moves.forget(machine)
+        self.rebalanceChecks.forgetReplicas(on: machine)
     }
 
-    private mutating func forget(_ slot: Int, of machine: Machine) {
+    private mutating func forgetReplica(slot: Int, on machine: SimulatedMachine) {
         let old = self.seen[machine.index][slot]
         self.seen[machine.index][slot] = nil
         guard let old, old.view.isLeader else { return }
         self.recordLeadership(of: machine, leads: false, record: old.record)
     }
 
-    private mutating func recordLeadership(of machine: Machine, leads: Bool, record: Int) {
+    private mutating func recordLeadership(of machine: SimulatedMachine, leads: Bool, record: Int) {
         self.records[record].leading.removeAll { $0 == machine.index }
         if leads { self.records[record].leading.append(machine.index) }
         self.contested.removeAll { $0 == record }
@@ -79,10 +79,10 @@ struct RaftSafetyChecks {
     }
 
     /// Returns the index of a group's record, and adds the record if it is missing.
-    private mutating func index(of key: GroupKey) -> Int {
+    private mutating func findOrAddGroup(_ key: GroupKey) -> Int {
         if let index = self.indexes[key] { return index }
         self.indexes[key] = self.records.count
-        self.records.append(Record(key: key))
+        self.records.append(GroupObservations(key: key))
         return self.records.count - 1
     }
 
@@ -90,40 +90,40 @@ struct RaftSafetyChecks {
         if self.violations.count < 10 { self.violations.append(text) }
     }
 
-    mutating func checkTurn(of machine: Machine, in world: World) {
+    mutating func checkInvariants(on machine: SimulatedMachine, in world: SimulatedCluster) {
         guard let process = machine.process else { return }
         let slots = process.loop.withNode { $0.slotCount }
         while self.seen[machine.index].count < slots { self.seen[machine.index].append(nil) }
         // A group that was not flushed is as it was.
         for slot in process.loop.withNode({ $0.flushedSlots }) {
             guard let view = process.loop.withNode({ $0.inspector.groupView(at: slot) }) else {
-                self.forget(slot, of: machine)
+                self.forgetReplica(slot: slot, on: machine)
                 continue
             }
             self.checkReplica(view, machine: machine, process: process, world: world)
         }
-        if world.membership.layout.version > 0, let text = self.moves.checkTurn(of: machine, in: world) {
+        if world.membership.layout.version > 0, let text = self.rebalanceChecks.checkInvariants(on: machine, in: world) {
             self.reportViolation(text)
         }
         for record in self.contested where self.records[record].key.region == machine.region {
             guard self.records[record].leading.contains(machine.index) else { continue }
-            self.checkLeases(record, world)
+            self.checkSingleLeaseholder(of: record, in: world)
         }
     }
 
     private mutating func checkReplica(
-        _ view: GroupView,
-        machine: Machine,
-        process: Machine.Process,
-        world: World
+        _ view: RaftReplicaView,
+        machine: SimulatedMachine,
+        process: SimulatedMachine.Process,
+        world: SimulatedCluster
     ) {
         let seen = self.seen[machine.index][view.slot].flatMap {
             $0.view.id == view.id && $0.view.replica == view.replica ? $0 : nil
         }
         let old = seen?.view
         let record =
-            seen?.record ?? self.index(of: GroupKey(region: machine.region, group: view.id))
-        let location = { "\(world.name(machine.index)), group \(view.id.number)" }
+            seen?.record ?? self.findOrAddGroup(GroupKey(region: machine.region, group: view.id))
+        let location = { "\(world.nodeName(machine.index)), group \(view.id.number)" }
         if view.applied > view.commit || view.commit > view.last.index {
             self.reportViolation(
                 "\(location()): applied \(view.applied.value) <= commit "
@@ -161,9 +161,9 @@ struct RaftSafetyChecks {
 
     /// Checks that a rebuilt replica serves no reads until it has everything that its old disk had.
     private mutating func checkRebuild(
-        _ view: GroupView,
+        _ view: RaftReplicaView,
         record: Int,
-        machine: Machine,
+        machine: SimulatedMachine,
         location: () -> String
     ) {
         let incarnation = view.replica.incarnation
@@ -185,10 +185,10 @@ struct RaftSafetyChecks {
 
     /// Log matching: entries of one index and term are the same, and so is what is before them.
     private mutating func checkLogMatching(
-        _ view: GroupView,
+        _ view: RaftReplicaView,
         from: LogIndex,
         record: Int,
-        process: Machine.Process,
+        process: SimulatedMachine.Process,
         location: () -> String
     ) -> LogIndex {
         guard view.last.index > from else { return from }
@@ -202,7 +202,7 @@ struct RaftSafetyChecks {
         else { return from }
         var reached = from
         for entry in entries {
-            let position = Position(index: entry.index.value, term: entry.term.value)
+            let position = IndexAndTerm(index: entry.index.value, term: entry.term.value)
             let hash = XXHash64.hash(
                 entry.payload,
                 seed: previous.value << 8 | UInt64(entry.kind.rawValue)
@@ -221,10 +221,10 @@ struct RaftSafetyChecks {
     }
 
     private mutating func checkLeadership(
-        _ view: GroupView,
+        _ view: RaftReplicaView,
         record: Int,
-        machine: Machine,
-        process: Machine.Process,
+        machine: SimulatedMachine,
+        process: SimulatedMachine.Process,
         location: () -> String
     ) {
         self.recordLeadership(of: machine, leads: view.isLeader, record: record)
@@ -256,10 +256,10 @@ struct RaftSafetyChecks {
 
     /// State machine safety: at one index all replicas commit the same.
     private mutating func checkCommits(
-        _ view: GroupView,
+        _ view: RaftReplicaView,
         from: LogIndex,
         record: Int,
-        process: Machine.Process,
+        process: SimulatedMachine.Process,
         location: () -> String
     ) {
         var index = max(from, view.base.index)
@@ -268,7 +268,7 @@ struct RaftSafetyChecks {
             guard let term = process.loop.withNode({ $0.inspector.term(at: index, slot: view.slot) }) else {
                 continue
             }
-            let position = Position(index: index.value, term: term.value)
+            let position = IndexAndTerm(index: index.value, term: term.value)
             let known = self.records[record].committed.updateValue(position, forKey: index.value)
             if let known, known != position {
                 self.reportViolation(
@@ -288,7 +288,7 @@ struct RaftSafetyChecks {
         }
     }
 
-    private mutating func checkLeases(_ record: Int, _ world: World) {
+    private mutating func checkSingleLeaseholder(of record: Int, in world: SimulatedCluster) {
         let group = self.records[record].key.group
         let holders = self.records[record].leading.filter { index in
             world.machines[index].process?.loop.withNode {
@@ -297,7 +297,7 @@ struct RaftSafetyChecks {
                 ?? false
         }
         if holders.count > 1 {
-            let names = holders.map { world.name($0) }.joined(separator: " and ")
+            let names = holders.map { world.nodeName($0) }.joined(separator: " and ")
             self.reportViolation("\(names) both hold the lease of group \(group.number)")
         }
     }

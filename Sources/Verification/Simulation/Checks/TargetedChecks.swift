@@ -6,16 +6,16 @@ import Primitives
 
 extension History {
     /// Finds a stale read that returned a version which the item never had in the read's region.
-    func inventedVersion(among staleReads: Set<UInt64>) -> String? {
+    func findNeverAppliedVersion(among staleReads: Set<UInt64>) -> String? {
         struct Version: Hashable {
             var region: RegionRank
-            var key: KeyName
-            var write: WriteName
+            var key: InternedKey
+            var write: InternedWriteID
         }
         var applied: Set<Version> = []
-        var reads: [UInt64: (region: RegionRank, key: KeyName?)] = [:]
+        var reads: [UInt64: (region: RegionRank, key: InternedKey?)] = [:]
         var returned: [(id: UInt64, version: Version)] = []
-        func recordRead(_ id: UInt64, _ key: KeyName?, _ seen: ObservedValue) {
+        func recordRead(_ id: UInt64, _ key: InternedKey?, _ seen: ObservedValue) {
             guard let read = reads[id], let key = key ?? read.key, let write = seen.name else {
                 return
             }
@@ -37,13 +37,13 @@ extension History {
         }
         return returned.first { !applied.contains($0.version) }.map { id, version in
             "a stale read returned a version that the item never had: operation \(id) read "
-                + "\(self.names.display(version.write)) of \(self.names.display(version.key)) in "
+                + "\(self.names.displayName(version.write)) of \(self.names.displayName(version.key)) in "
                 + self.names.regions[Int(version.region)]
         }
     }
 }
 
-extension World {
+extension SimulatedCluster {
     /// Finds a conflict that the ledger of one partition has twice.
     var repeatedConflict: String? {
         struct Pair: Hashable {
@@ -65,7 +65,7 @@ extension World {
                     guard seen.insert(Pair(key: record.key, winner: winner, loser: loser)).inserted
                     else {
                         return "a conflict is recorded twice: partition \(replica.id.number) on "
-                            + "\(self.name(machine.index)), loser \(loser.time)"
+                            + "\(self.nodeName(machine.index)), loser \(loser.time)"
                     }
                 }
             }

@@ -20,18 +20,18 @@ struct TimestampDriftMonitor {
     init(machines: Int) { self.seen = [UInt64](repeating: 0, count: machines) }
 
     /// Checks a machine's last timestamp at the end of a turn, and returns any violation.
-    mutating func checkTurn(of machine: Machine, in world: World) -> String? {
+    mutating func checkTimestampDrift(of machine: SimulatedMachine, in world: SimulatedCluster) -> String? {
         guard let process = machine.process else { return nil }
-        let shown = machine.clock.now(world.now).nanoseconds
+        let shown = machine.clock.time(at: world.now).nanoseconds
         self.greatest = max(self.greatest, shown)
         let timestamp = process.loop.node.hybridClockTime
         guard timestamp != self.seen[machine.index] else { return nil }
         self.seen[machine.index] = timestamp
         // The process has issued no timestamp yet.
         guard timestamp > 0 else { return nil }
-        let limit = world.plan.isHybrid ? self.greatest : shown
+        let limit = world.plan.usesHybridClocks ? self.greatest : shown
         guard timestamp > limit + Self.slack else { return nil }
-        return "\(world.name(machine.index)) issues timestamps ahead of every clock: by "
+        return "\(world.nodeName(machine.index)) issues timestamps ahead of every clock: by "
             + "\((timestamp - limit) / 1_000_000) ms"
     }
 }

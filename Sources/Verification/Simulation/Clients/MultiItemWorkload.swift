@@ -5,7 +5,7 @@ import NodeCore
 import Primitives
 
 /// Requests for several items at once: batches, and queries and scans that are read page by page.
-public struct MultiItemPlan: Equatable, Sendable {
+public struct MultiItemWorkloadPlan: Equatable, Sendable {
     /// The percentage of operations that involve several items.
     public var percent: UInt64 = 0
     /// The maximum number of items in a batch.
@@ -39,7 +39,7 @@ struct PlannedTransactAction: Equatable {
     var key: Int
     var action: Action
     /// Whether the action is conditional on the last version that the region's clients saw.
-    var isGuarded: Bool
+    var isConditional: Bool
 }
 
 /// One write of a batch.
@@ -50,14 +50,14 @@ struct PlannedBatchWrite: Equatable {
 
 /// A query or scan, and how it is read to its end.
 struct PagedReadPlan: Equatable {
-    struct Value: Equatable {
+    struct KeyAttributeValue: Equatable {
         var name: [UInt8]
         var value: AttributeValue
     }
 
-    struct Bounds: Equatable {
+    struct SortKeyBounds: Equatable {
         var name: [UInt8]
-        var relation: RowRange.Relation
+        var relation: SortKeyRangeCondition.Comparison
         var from: AttributeValue
         var to: AttributeValue?
     }
@@ -65,9 +65,9 @@ struct PagedReadPlan: Equatable {
     // The rows to select.
     var index: TablePlan.Index?
     /// The key attributes that a query fixes, or nil for a scan.
-    var prefix: [Value]?
+    var prefix: [KeyAttributeValue]?
     /// The bounds of the key attribute after the prefix.
-    var bounds: Bounds?
+    var bounds: SortKeyBounds?
     /// A substring that each item's write name must contain.
     var filter: String?
 
@@ -95,63 +95,63 @@ struct MultiItemGenerator {
     }
 
     /// Returns an operation to replace the next single-item one, or nil to keep that.
-    mutating func next(in region: Int) -> MultiItemOperation? {
-        self.transaction(in: region) ?? self.batchOrPagedRead(in: region)
+    mutating func nextOperation(in region: Int) -> MultiItemOperation? {
+        self.nextTransaction(in: region) ?? self.nextBatchOrPagedRead(in: region)
     }
 
-    private mutating func transaction(in region: Int) -> MultiItemOperation? {
+    private mutating func nextTransaction(in region: Int) -> MultiItemOperation? {
         guard self.plan.multiItem.transactPercent > 0 else { return nil }
         var generator = SplitMix64(seed: self.transactions.next())
         guard generator.chance(self.plan.multiItem.transactPercent, outOf: 100) else { return nil }
-        let keys = self.keys(in: region, isWrite: true, &generator)
+        let keys = self.randomKeys(in: region, isWrite: true, using: &generator)
         guard !keys.isEmpty else { return nil }
         guard generator.chance(2, outOf: 3) else { return .look(keys) }
         return .transact(
             keys.map { key in
-                let kind = generator.below(6)
+                let kind = generator.next(below: 6)
                 return PlannedTransactAction(
                     key: key,
                     action: kind < 3 ? .put : kind < 4 ? .delete : .check,
-                    isGuarded: kind > 3 || generator.chance(1, outOf: 3)
+                    isConditional: kind > 3 || generator.chance(1, outOf: 3)
                 )
             }
         )
     }
 
-    private mutating func batchOrPagedRead(in region: Int) -> MultiItemOperation? {
+    private mutating func nextBatchOrPagedRead(in region: Int) -> MultiItemOperation? {
         guard self.plan.multiItem.isOn else { return nil }
         var generator = SplitMix64(seed: self.random.next())
         guard generator.chance(self.plan.multiItem.percent, outOf: 100) else { return nil }
-        switch generator.below(8) {
+        switch generator.next(below: 8) {
         case 0, 1, 2:
-            let keys = self.keys(in: region, isWrite: true, &generator)
+            let keys = self.randomKeys(in: region, isWrite: true, using: &generator)
             guard !keys.isEmpty else { return nil }
             return .write(keys.map { PlannedBatchWrite(key: $0, isDelete: generator.chance(1, outOf: 5)) })
         case 3, 4:
             let isConsistent = generator.chance(2, outOf: 3)
-            let keys = self.keys(in: region, isWrite: isConsistent, &generator)
+            let keys = self.randomKeys(in: region, isWrite: isConsistent, using: &generator)
             return keys.isEmpty ? nil : .read(keys: keys, isConsistent: isConsistent)
         default:
             var walk = self.randomQuery(&generator)
-            self.randomizeReadOptions(&walk, &generator)
+            self.randomizeReadOptions(of: &walk, using: &generator)
             return .walk(walk)
         }
     }
 
     /// Takes one more draw from each generator in use.
-    mutating func randomFingerprint() -> UInt64 {
+    mutating func rngChecksum() -> UInt64 {
         (self.plan.multiItem.isOn ? self.random.next() : 0)
             ^ (self.plan.multiItem.transactPercent > 0 ? self.transactions.next() : 0)
     }
 
     /// Returns distinct keys, restricted for writes to those whose home is the region.
-    private func keys(in region: Int, isWrite: Bool, _ generator: inout SplitMix64) -> [Int] {
-        let count = 1 + generator.below(self.plan.multiItem.batchMax)
+    private func randomKeys(in region: Int, isWrite: Bool, using generator: inout SplitMix64) -> [Int] {
+        let count = 1 + generator.next(below: self.plan.multiItem.batchMax)
         var keys: [Int] = []
         for _ in 0..<count {
-            let key = generator.number(below: self.plan.keys)
+            let key = generator.nextInt(below: self.plan.keys)
             let home = self.plan.regions[key % self.plan.regions.count]
-            let isThere = !self.plan.hasHomes || !isWrite || home == region
+            let isThere = !self.plan.keysHaveHomeRegions || !isWrite || home == region
             guard isThere, !keys.contains(key), self.plan.onlyKeys?.contains(key) ?? true else {
                 continue
             }
@@ -163,17 +163,17 @@ struct MultiItemGenerator {
     // MARK: Walks
 
     /// Returns queries to run, in several variations each, once nothing is in flight.
-    mutating func finalQueries(_ count: Int) -> [PagedReadPlan] {
+    mutating func makeFinalQueries(count: Int) -> [PagedReadPlan] {
         (0..<count).map { _ in
             var generator = SplitMix64(seed: self.random.next())
             return self.randomQuery(&generator)
         }
     }
 
-    mutating func variation(of walk: PagedReadPlan) -> PagedReadPlan {
+    mutating func withRandomReadOptions(_ walk: PagedReadPlan) -> PagedReadPlan {
         var generator = SplitMix64(seed: self.random.next())
         var walk = walk
-        self.randomizeReadOptions(&walk, &generator)
+        self.randomizeReadOptions(of: &walk, using: &generator)
         return walk
     }
 
@@ -181,29 +181,29 @@ struct MultiItemGenerator {
         var walk = PagedReadPlan()
         let table = self.plan.table
         if !table.indexes.isEmpty, generator.chance(1, outOf: 2) {
-            walk.index = generator.one(of: table.indexes)
+            walk.index = generator.pick(from: table.indexes)
         }
-        if generator.chance(2, outOf: 3) { self.drawKeys(&walk, &generator) }
+        if generator.chance(2, outOf: 3) { self.randomizeKeyCondition(of: &walk, using: &generator) }
         if walk.index.map({ $0.projection == .all }) ?? true, generator.chance(1, outOf: 4) {
-            walk.filter = "\(generator.below(10))"
+            walk.filter = "\(generator.next(below: 10))"
         }
         return walk
     }
 
-    private func drawKeys(_ walk: inout PagedReadPlan, _ generator: inout SplitMix64) {
-        let keys = walk.keys(self.plan.table)
-        var prefix = keys.partition.map { self.randomValue($0, &generator) }
+    private func randomizeKeyCondition(of walk: inout PagedReadPlan, using generator: inout SplitMix64) {
+        let keys = walk.keySchema(in: self.plan.table)
+        var prefix = keys.partition.map { self.randomValue(for: $0, using: &generator) }
         for attribute in keys.sort {
-            let value = self.randomValue(attribute, &generator)
-            switch generator.below(6) {
+            let value = self.randomValue(for: attribute, using: &generator)
+            switch generator.next(below: 6) {
             case 0: prefix.append(value)
             case 1, 2:
-                var relation = generator.one(of: RowRange.Relation.allCases)
+                var relation = generator.pick(from: SortKeyRangeCondition.Comparison.allCases)
                 if relation == .begins, attribute.type != .string { relation = .atLeast }
                 walk.bounds = .init(name: value.name, relation: relation, from: value.value)
                 if relation == .between {
-                    let other = self.randomValue(attribute, &generator).value
-                    let isOrdered = PagedReadPlan.isOrdered(value.value, other)
+                    let other = self.randomValue(for: attribute, using: &generator).value
+                    let isOrdered = PagedReadPlan.isValue(value.value, atMost: other)
                     walk.bounds?.from = isOrdered ? value.value : other
                     walk.bounds?.to = isOrdered ? other : value.value
                 }
@@ -214,26 +214,26 @@ struct MultiItemGenerator {
         walk.prefix = prefix
     }
 
-    private func randomValue(_ attribute: KeyAttribute, _ generator: inout SplitMix64) -> PagedReadPlan.Value {
-        let key = generator.number(below: self.plan.keys)
+    private func randomValue(for attribute: KeyAttribute, using generator: inout SplitMix64) -> PagedReadPlan.KeyAttributeValue {
+        let key = generator.nextInt(below: self.plan.keys)
         let value: AttributeValue
         switch attribute.name {
-        case TablePlan.Names.partition:
-            value = .string(WorkloadRequestBuilder.partition(of: key, self.plan.table))
-        case TablePlan.Names.sort: value = .string(WorkloadRequestBuilder.keyName(key))
-        case TablePlan.Names.group: value = .string(Array("g\(key % 4)".utf8))
+        case TablePlan.AttributeNames.partition:
+            value = .string(WorkloadRequestBuilder.partitionKey(of: key, in: self.plan.table))
+        case TablePlan.AttributeNames.sort: value = .string(WorkloadRequestBuilder.keyName(key))
+        case TablePlan.AttributeNames.group: value = .string(Array("g\(key % 4)".utf8))
         default: value = .number(DecimalNumber(key % 10))
         }
-        return PagedReadPlan.Value(name: attribute.name, value: value)
+        return PagedReadPlan.KeyAttributeValue(name: attribute.name, value: value)
     }
 
-    private func randomizeReadOptions(_ walk: inout PagedReadPlan, _ generator: inout SplitMix64) {
+    private func randomizeReadOptions(of walk: inout PagedReadPlan, using generator: inout SplitMix64) {
         let isGlobal = walk.index.map { !$0.kind.isLocal } ?? false
         walk.isConsistent = !isGlobal && generator.chance(2, outOf: 3)
         walk.wantsAll = walk.index?.kind.isLocal == true && generator.chance(1, outOf: 3)
-        walk.limit = generator.chance(3, outOf: 4) ? 1 + Int(generator.below(self.plan.multiItem.limitMax)) : nil
+        walk.limit = generator.chance(3, outOf: 4) ? 1 + Int(generator.next(below: self.plan.multiItem.limitMax)) : nil
         walk.isBackward = walk.prefix != nil && generator.chance(1, outOf: 2)
-        let segments = Int(generator.below(6))
+        let segments = Int(generator.next(below: 6))
         if walk.prefix == nil, segments > 1 {
             walk.segment = ScanSegment(index: 0, total: segments)
         }
@@ -242,11 +242,11 @@ struct MultiItemGenerator {
 
 extension PagedReadPlan {
     /// Returns the key schema of the table or index being read.
-    func keys(_ table: TablePlan) -> IndexKeys {
+    func keySchema(in table: TablePlan) -> IndexKeys {
         self.index?.definition.keys ?? IndexKeys(table.schema)
     }
 
-    static func isOrdered(_ low: AttributeValue, _ high: AttributeValue) -> Bool {
+    static func isValue(_ low: AttributeValue, atMost high: AttributeValue) -> Bool {
         switch (low, high) {
         case (.number(let low), .number(let high)): (low.int ?? 0) <= (high.int ?? 0)
         case (.string(let low), .string(let high)): !high.lexicographicallyPrecedes(low)

@@ -8,22 +8,22 @@ final class RequestFaultInjector {
     private struct Rule {
         var fault: RequestFault
         var keys: Set<Int>?
-        var rule: EffectRule
+        var rule: RequestFaultRule
     }
 
     /// A hit that the node's response decides.
-    private struct Reservation {
+    private struct PendingFaultHit {
         var faultIndex: Int
         /// The positions of a batch's items that were not sent.
         var withheld: [Int] = []
         var isStale = false
     }
 
-    private unowned let clients: Clients
+    private unowned let clients: SimulatedClients
     /// Every rule that has begun, by its index among the scenario's faults.
     private var rules: [Int: Rule] = [:]
     private var active: [Int] = []
-    private var reservations: [UInt64: Reservation] = [:]
+    private var reservations: [UInt64: PendingFaultHit] = [:]
     /// The requests that have waited for a rule's delay, and go on unchanged.
     private var delayed: Set<UInt64> = []
     /// The operations of the history that were served from an earlier state.
@@ -31,14 +31,14 @@ final class RequestFaultInjector {
 
     private static let defaultLatencyUs: UInt64 = 1_000_000
 
-    init(_ clients: Clients) { self.clients = clients }
+    init(_ clients: SimulatedClients) { self.clients = clients }
 
-    func begin(_ fault: RequestFault, _ rule: EffectRule, at faultIndex: Int) {
+    func activateFault(_ fault: RequestFault, rule: RequestFaultRule, at faultIndex: Int) {
         self.rules[faultIndex] = Rule(fault: fault, keys: fault.keys.map(Set.init), rule: rule)
         self.active.append(faultIndex)
     }
 
-    func end(_ faultIndex: Int) { self.active.removeAll { $0 == faultIndex } }
+    func deactivateFault(at faultIndex: Int) { self.active.removeAll { $0 == faultIndex } }
 
     /// The number of hits of each rule, by fault index.
     var hits: [Int: UInt64] { self.rules.mapValues(\.rule.counter.hits) }
@@ -46,26 +46,26 @@ final class RequestFaultInjector {
     // MARK: Requests
 
     /// Applies the first rule that hits a request; returns false if the request goes on unchanged.
-    func intercept(_ pending: Clients.PendingRequest) -> Bool {
+    func interceptRequest(_ pending: SimulatedClients.PendingRequest) -> Bool {
         guard self.delayed.remove(pending.id) == nil, !self.active.isEmpty else { return false }
         let summary = pending.summary
         var hit: (place: Int, positions: [Int])?
         for faultIndex in self.active {
-            guard let positions = self.matchingPositions(of: self.rules[faultIndex]!, request: pending, summary: summary),
-                self.rules[faultIndex]!.rule.counter.match(isAvailable: hit == nil) != nil
+            guard let positions = self.matchingItemIndexes(of: self.rules[faultIndex]!, request: pending, summary: summary),
+                self.rules[faultIndex]!.rule.counter.countAndReserveHit(isAvailable: hit == nil) != nil
             else { continue }
             hit = (faultIndex, positions)
         }
         guard let hit else { return false }
-        self.apply(hit.place, to: pending, summary, at: hit.positions)
+        self.applyFault(hit.place, to: pending, summary: summary, at: hit.positions)
         return true
     }
 
-    private func matchingPositions(of rule: Rule, request pending: Clients.PendingRequest, summary: RequestSummary)
+    private func matchingItemIndexes(of rule: Rule, request pending: SimulatedClients.PendingRequest, summary: RequestSummary)
         -> [Int]?
     {
-        guard rule.fault.region ?? pending.drawn.region == pending.drawn.region,
-            var positions = rule.rule.filter.positions(in: summary, region: "")
+        guard rule.fault.region ?? pending.generated.region == pending.generated.region,
+            var positions = rule.rule.filter.matchingItemPositions(in: summary, region: "")
         else { return nil }
         if let selected = rule.keys {
             let keys = pending.keys
@@ -75,23 +75,23 @@ final class RequestFaultInjector {
         return applies ? positions : nil
     }
 
-    private func apply(
+    private func applyFault(
         _ faultIndex: Int,
-        to pending: Clients.PendingRequest,
-        _ summary: RequestSummary,
+        to pending: SimulatedClients.PendingRequest,
+        summary: RequestSummary,
         at positions: [Int]
     ) {
         let (rule, number) = (self.rules[faultIndex]!.rule, pending.id)
         let latency = (rule.latencyUs ?? Self.defaultLatencyUs) * 1_000
-        var (operation, reservation) = (pending.operation, Reservation(faultIndex: faultIndex))
+        var (operation, reservation) = (pending.operation, PendingFaultHit(faultIndex: faultIndex))
         var rejection: String?
         switch rule.effect {
         case .lostResponse, .staleRead, .staleIndex: break
         case .shortPage: operation = operation.withShortPage
         case .unprocessed:
-            reservation.withheld = BatchSplit.positions(among: positions, rule.filter)
+            reservation.withheld = UnprocessedItemsSplit.chooseUnprocessed(among: positions, filter: rule.filter)
             if reservation.withheld.count == pending.parts.count { rejection = "ThrottlingException" }
-            operation = operation.keeping { !reservation.withheld.contains($0) }
+            operation = operation.filteringBatchItems { !reservation.withheld.contains($0) }
         case .throttle: rejection = rule.failure?.name ?? "ThrottlingException"
         case .transactionConflict:
             rejection =
@@ -99,47 +99,47 @@ final class RequestFaultInjector {
                 ? "TransactionCanceledException" : "TransactionConflictException"
         case .error:
             rejection = rule.failure?.name
-            guard rejection != nil else { return self.resolveMatch(faultIndex, isHit: true) }
+            guard rejection != nil else { return self.recordRuleOutcome(faultIndex, isHit: true) }
         case .delay:
             self.delayed.insert(number)
-            self.clients.delay(number, by: latency)
-            return self.resolveMatch(faultIndex, isHit: true)
+            self.clients.delayRequest(number, by: latency)
+            return self.recordRuleOutcome(faultIndex, isHit: true)
         case .lateWrite:
             let name = rule.failure?.name
             let wait = name == nil ? self.clients.plan.timeout + 1 : 0
-            self.clients.postpone(pending, by: wait + latency)
-            if let name { self.clients.finish(number, .unknown(name)) }
-            return self.resolveMatch(faultIndex, isHit: true)
+            self.clients.postponeWrite(pending, by: wait + latency)
+            if let name { self.clients.finishRequest(number, outcome: .unknown(name)) }
+            return self.recordRuleOutcome(faultIndex, isHit: true)
         case .expiredIterator, .duplicateDelivery:
             preconditionFailure("the effect applies to no request of a client")
         }
         if let rejection {
-            self.resolveMatch(faultIndex, isHit: true)
-            return self.clients.finish(number, .refused(rejection))
+            self.recordRuleOutcome(faultIndex, isHit: true)
+            return self.clients.finishRequest(number, outcome: .refused(rejection))
         }
         self.reservations[number] = reservation
         let isStale = rule.effect == .staleRead || rule.effect == .staleIndex
-        self.clients.forward(operation, of: pending, stale: isStale ? rule.effect : nil)
+        self.clients.forwardToNode(operation, of: pending, stale: isStale ? rule.effect : nil)
     }
 
-    private func resolveMatch(_ faultIndex: Int, isHit: Bool) {
+    private func recordRuleOutcome(_ faultIndex: Int, isHit: Bool) {
         self.rules[faultIndex]!.rule.counter.endReservation(isHit: isHit)
     }
 
     // MARK: Responses
 
     /// Notes that a node is about to respond with an earlier state.
-    func markStale(_ number: UInt64) { self.reservations[number]?.isStale = true }
+    func markResponseStale(_ number: UInt64) { self.reservations[number]?.isStale = true }
 
     /// Returns what the client gets in place of an outcome; nil if it gets nothing.
-    func outcome(_ outcome: Clients.Outcome, of pending: Clients.PendingRequest) -> Clients.Outcome? {
+    func interceptResponse(_ outcome: SimulatedClients.RequestOutcome, of pending: SimulatedClients.PendingRequest) -> SimulatedClients.RequestOutcome? {
         self.delayed.remove(pending.id)
         guard let reservation = self.reservations.removeValue(forKey: pending.id) else {
             return outcome
         }
         let rule = self.rules[reservation.faultIndex]!.rule
         var isHit = true
-        defer { self.resolveMatch(reservation.faultIndex, isHit: isHit) }
+        defer { self.recordRuleOutcome(reservation.faultIndex, isHit: isHit) }
         guard case .success(var response, let note) = outcome else {
             isHit = false
             return outcome
@@ -147,7 +147,7 @@ final class RequestFaultInjector {
         switch rule.effect {
         case .lostResponse: return rule.failure?.name.map { .unknown($0) }
         case .unprocessed:
-            response.addUnprocessed(pending.operation.keeping(reservation.withheld.contains))
+            response.addUnprocessedItems(pending.operation.filteringBatchItems(reservation.withheld.contains))
         case .shortPage:
             isHit =
                 if case .page(let page) = response { page.lastEvaluatedKey != nil } else { false }
@@ -159,7 +159,7 @@ final class RequestFaultInjector {
     }
 }
 
-extension EffectRule.Failure {
+extension RequestFaultRule.InjectedFailure {
     /// The error in the history; nil if the client is left to time out.
     fileprivate var name: String? {
         switch self {
@@ -170,22 +170,22 @@ extension EffectRule.Failure {
     }
 }
 
-extension Clients.PendingRequest {
+extension SimulatedClients.PendingRequest {
     /// The key of each part of ``summary``; empty for a query or scan.
     fileprivate var keys: [Int] {
-        if case .wide = self.drawn.kind { self.parts.map(\.key) } else { [self.drawn.key] }
+        if case .wide = self.generated.kind { self.parts.map(\.key) } else { [self.generated.key] }
     }
 
     fileprivate var summary: RequestSummary {
         var (isConsistent, index) = (false, String?.none)
         let operation: String
         let kinds: [RequestSummary.Kind]
-        switch self.drawn.kind {
+        switch self.generated.kind {
         case .put, .conditionalPut: (operation, kinds) = ("PutItem", [.put])
         case .update: (operation, kinds) = ("UpdateItem", [.update])
         case .delete: (operation, kinds) = ("DeleteItem", [.delete])
         case .strongGet, .eventualGet:
-            (operation, kinds, isConsistent) = ("GetItem", [.get], self.drawn.kind == .strongGet)
+            (operation, kinds, isConsistent) = ("GetItem", [.get], self.generated.kind == .strongGet)
         case .wide(.write(let writes)):
             (operation, kinds) = ("BatchWriteItem", writes.map { $0.isDelete ? .delete : .put })
         case .wide(.read(let keys, let isStrong)):
@@ -202,7 +202,7 @@ extension Clients.PendingRequest {
             (operation, kinds, isConsistent) = ("TransactGetItems", keys.map { _ in .get }, true)
         }
         let parts = kinds.map { kind in
-            var part = RequestSummary.Part(kind: kind, table: WorkloadRequestBuilder.table, index: index)
+            var part = RequestSummary.ItemOperation(kind: kind, table: WorkloadRequestBuilder.table, index: index)
             part.isConsistent = isConsistent
             return part
         }
@@ -230,16 +230,16 @@ extension DynamoAPI.Operation {
     }
 
     /// The same batch with only the items at some positions.
-    fileprivate func keeping(_ isKept: (Int) -> Bool) -> Self {
-        func kept<Element>(_ all: [Element]) -> [Element] {
+    fileprivate func filteringBatchItems(_ isKept: (Int) -> Bool) -> Self {
+        func filterByIndex<Element>(_ all: [Element]) -> [Element] {
             all.indices.filter(isKept).map { all[$0] }
         }
         switch self {
         case .batchWriteItem(var request):
-            request.tables[0].writes = kept(request.tables[0].writes)
+            request.tables[0].writes = filterByIndex(request.tables[0].writes)
             return .batchWriteItem(request)
         case .batchGetItem(var request):
-            request.tables[0].keys = kept(request.tables[0].keys)
+            request.tables[0].keys = filterByIndex(request.tables[0].keys)
             return .batchGetItem(request)
         default: preconditionFailure("only batches have unprocessed items")
         }
@@ -248,7 +248,7 @@ extension DynamoAPI.Operation {
 
 extension OperationResponse {
     /// Lists the items of a batch as unprocessed.
-    fileprivate mutating func addUnprocessed(_ batch: DynamoAPI.Operation) {
+    fileprivate mutating func addUnprocessedItems(_ batch: DynamoAPI.Operation) {
         switch (self, batch) {
         case (.batchWriteItem(var response), .batchWriteItem(let request)):
             response.unprocessed += request.tables

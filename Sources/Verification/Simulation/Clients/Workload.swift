@@ -3,7 +3,7 @@ public import Primitives
 /// The clients' load: its rate, keys, operation mix and timeouts.
 public struct WorkloadPlan: Equatable, Sendable {
     /// How often each operation is drawn, in relation to the others.
-    public struct Mix: Equatable, Sendable {
+    public struct OperationMix: Equatable, Sendable {
         public var put: UInt64 = 25
         public var update: UInt64 = 10
         public var conditionalPut: UInt64 = 10
@@ -26,17 +26,17 @@ public struct WorkloadPlan: Equatable, Sendable {
         }
 
         /// Returns the operation for a random number below ``total``.
-        func kind(at number: UInt64) -> GeneratedOperation.Kind {
+        func operationKind(forDraw number: UInt64) -> GeneratedOperation.Kind {
             var bound: UInt64 = 0
-            func isWithin(_ weight: UInt64) -> Bool {
+            func fallsInNextBucket(_ weight: UInt64) -> Bool {
                 bound += weight
                 return number < bound
             }
-            if isWithin(self.put) { return .put }
-            if isWithin(self.update) { return .update }
-            if isWithin(self.conditionalPut) { return .conditionalPut }
-            if isWithin(self.delete) { return .delete }
-            return isWithin(self.strongGet) ? .strongGet : .eventualGet
+            if fallsInNextBucket(self.put) { return .put }
+            if fallsInNextBucket(self.update) { return .update }
+            if fallsInNextBucket(self.conditionalPut) { return .conditionalPut }
+            if fallsInNextBucket(self.delete) { return .delete }
+            return fallsInNextBucket(self.strongGet) ? .strongGet : .eventualGet
         }
     }
 
@@ -59,7 +59,7 @@ public struct WorkloadPlan: Equatable, Sendable {
     public var keys = 40
     /// The percentage of operations that go to the first tenth of the keys.
     public var hotPercent: UInt64 = 50
-    public var mix = Mix()
+    public var mix = OperationMix()
     /// Ranks of the regions that have clients; the table is in all regions.
     public var regions: [Int]
     public var clientsPerRegion = 8
@@ -68,7 +68,7 @@ public struct WorkloadPlan: Equatable, Sendable {
     /// The failovers, in time order.
     public var failovers: [Failover] = []
     /// Each key is written, and read strongly, in one region only: then it has one order of writes.
-    public var hasHomes = false
+    public var keysHaveHomeRegions = false
     /// The maximum attempts per request, each a separate operation with its own write name.
     public var attemptsMax = 1
     public var timeout: Nanoseconds = .seconds(2)
@@ -79,7 +79,7 @@ public struct WorkloadPlan: Equatable, Sendable {
     /// The table's schema and features.
     public var table = TablePlan()
     /// Requests for several items.
-    public var multiItem = MultiItemPlan()
+    public var multiItem = MultiItemWorkloadPlan()
     /// The percentage of single-item requests that use PartiQL.
     public var statementPercent: UInt64 = 0
     /// The number of operations after which the load stops, or nil for no limit.
@@ -100,7 +100,7 @@ public struct WorkloadPlan: Equatable, Sendable {
     }
 
     /// Returns the plan for the cluster without this region, renumbering later regions.
-    func without(region: Int) -> WorkloadPlan {
+    func removingRegion(_ region: Int) -> WorkloadPlan {
         let moved = { (other: Int) in other > region ? other - 1 : other }
         var smaller = self
         smaller.regions = self.regions.filter { $0 != region }.map(moved)
@@ -112,9 +112,9 @@ public struct WorkloadPlan: Equatable, Sendable {
     }
 
     /// Returns a read for a region's clients, which is strong if some key has its home there.
-    func read(in region: Int) -> GeneratedOperation {
+    func makeRead(in region: Int) -> GeneratedOperation {
         let key = (0..<self.keys).first {
-            !self.hasHomes || self.regions[$0 % self.regions.count] == region
+            !self.keysHaveHomeRegions || self.regions[$0 % self.regions.count] == region
         }
         let kind: GeneratedOperation.Kind = key == nil ? .eventualGet : .strongGet
         return GeneratedOperation(kind: kind, region: region, key: key ?? 0)
@@ -167,27 +167,27 @@ struct WorkloadGenerator {
     /// The time to the next operation.
     mutating func nextInterval() -> Nanoseconds {
         let mean = 1_000_000_000 / max(1, self.plan.rate)
-        return 1 + self.random.below(2 * mean)
+        return 1 + self.random.next(below: 2 * mean)
     }
 
     /// The next operation, or nil for one that is left out.
     mutating func next() -> GeneratedOperation? {
         self.count += 1
-        var region = self.random.one(of: self.plan.regions)
+        var region = self.random.pick(from: self.plan.regions)
         let isHot = self.random.chance(self.plan.hotPercent, outOf: 100)
         let keyDraw = self.random.next()
-        let draw = self.random.below(self.plan.mix.total)
-        var kind = self.plan.mix.kind(at: draw)
+        let draw = self.random.next(below: self.plan.mix.total)
+        var kind = self.plan.mix.operationKind(forDraw: draw)
         let wantsAbsence = self.random.chance(1, outOf: 3)
         let reach = isHot ? max(1, self.plan.keys / 10) : self.plan.keys
         let key = Int(keyDraw % UInt64(reach))
         if self.plan.writers?.contains(region) == false { kind = .eventualGet }
-        if self.plan.hasHomes, kind != .eventualGet {
+        if self.plan.keysHaveHomeRegions, kind != .eventualGet {
             region = self.plan.regions[key % self.plan.regions.count]
         }
-        if let wide = self.multiItem.next(in: region) { kind = .wide(wide) }
+        if let wide = self.multiItem.nextOperation(in: region) { kind = .wide(wide) }
         let isStatement = self.statements.chance(self.plan.statementPercent, outOf: 100)
-        guard self.plan.onlyKeys?.contains(key) ?? true, self.isSelected() else { return nil }
+        guard self.plan.onlyKeys?.contains(key) ?? true, self.isOperationSelected() else { return nil }
         guard !self.plan.skippedKeys.contains(UInt64(key)),
             !self.plan.skippedOperations.contains(self.count)
         else { return nil }
@@ -200,7 +200,7 @@ struct WorkloadGenerator {
         )
     }
 
-    private mutating func isSelected() -> Bool {
+    private mutating func isOperationSelected() -> Bool {
         guard let only = self.plan.onlyOperations, !self.skipsNone else { return true }
         while self.passed < only.count, only[self.passed] < self.count { self.passed += 1 }
         return self.passed < only.count && only[self.passed] == self.count
@@ -209,14 +209,14 @@ struct WorkloadGenerator {
     var isExhausted: Bool { self.plan.operationsMax.map { self.count >= $0 } ?? false }
 
     /// Takes a final draw, which differs if two runs of a seed made different numbers of draws.
-    mutating func randomFingerprint() -> UInt64 { self.random.next() ^ self.multiItem.randomFingerprint() }
+    mutating func rngChecksum() -> UInt64 { self.random.next() ^ self.multiItem.rngChecksum() }
 }
 
 extension Scenario {
     /// When clients send their `number`th request, counted from 1, after they have begun.
     ///
     /// The load is an open loop, so no fault changes that time.
-    public func time(ofRequest number: UInt64) -> Nanoseconds {
+    public func sendTime(ofRequest number: UInt64) -> Nanoseconds {
         var source = WorkloadGenerator(self.workload, seed: self.seeds.workload)
         var time: Nanoseconds = 0
         while source.count < number {

@@ -5,27 +5,27 @@ import NodeCore
 
 /// Requests for several items at once.
 extension WorkloadRequestBuilder {
-    func batchWrite(_ writes: [BatchWrite]) -> DynamoAPI.Operation {
+    func makeBatchWrite(_ writes: [BatchWrite]) -> DynamoAPI.Operation {
         .batchWriteItem(
             BatchWriteItemRequest(tables: [BatchWriteTable(table: Self.table, writes: writes)])
         )
     }
 
-    func batchGet(_ keys: [Int], isConsistent: Bool) -> DynamoAPI.Operation {
+    func makeBatchGet(_ keys: [Int], isConsistent: Bool) -> DynamoAPI.Operation {
         var table = BatchGetTable(table: Self.table, keys: keys.map { self.keys[$0] })
         table.consistentRead = isConsistent
         return .batchGetItem(BatchGetItemRequest(tables: [table]))
     }
 
     /// Returns the request for the next page of a query or scan.
-    func pageRequest(_ walk: PagedReadPlan) -> DynamoAPI.Operation {
+    func makePageRequest(_ walk: PagedReadPlan) -> DynamoAPI.Operation {
         var bindings: [ValueBinding] = []
-        func bind(_ value: AttributeValue) -> String {
+        func bindPlaceholder(_ value: AttributeValue) -> String {
             let name = ":v\(bindings.count)"
             bindings.append(ValueBinding(name, value))
             return name
         }
-        let filter = walk.filter.map { "contains(w, \(bind(.string(Array($0.utf8)))))" }
+        let filter = walk.filter.map { "contains(w, \(bindPlaceholder(.string(Array($0.utf8)))))" }
         let select: Select? = walk.wantsAll ? .allAttributes : nil
         guard let prefix = walk.prefix else {
             var request = ScanRequest(table: Self.table)
@@ -40,15 +40,15 @@ extension WorkloadRequestBuilder {
             return .scan(request)
         }
         var conditions = prefix.map { value in
-            "\(String(decoding: value.name, as: UTF8.self)) = \(bind(value.value))"
+            "\(String(decoding: value.name, as: UTF8.self)) = \(bindPlaceholder(value.value))"
         }
         if let bounds = walk.bounds {
             let name = String(decoding: bounds.name, as: UTF8.self)
-            let from = bind(bounds.from)
+            let from = bindPlaceholder(bounds.from)
             switch bounds.relation {
             case .begins: conditions.append("begins_with(\(name), \(from))")
             case .between:
-                let to = bind(bounds.to ?? bounds.from)
+                let to = bindPlaceholder(bounds.to ?? bounds.from)
                 conditions.append("\(name) BETWEEN \(from) AND \(to)")
             case .less, .atMost, .more, .atLeast:
                 conditions.append("\(name) \(bounds.relation.rawValue) \(from)")
@@ -73,15 +73,15 @@ extension WorkloadRequestBuilder {
 
     /// The key of an item, as ``historyKey(_:)``.
     func historyKey(of item: Item) -> [UInt8] {
-        self.text(item, self.plan.schema.attributes.map(\.name))
+        self.joinedValues(of: item, attributes: self.plan.schema.attributes.map(\.name))
     }
 
     /// The values of some attributes, joined by `|`.
-    func text(_ item: Item, _ names: [[UInt8]]) -> [UInt8] {
-        Array(names.map { Self.text(item[$0]?.unpacked()) }.joined(separator: [0x7C]))
+    func joinedValues(of item: Item, attributes names: [[UInt8]]) -> [UInt8] {
+        Array(names.map { Self.formatKeyValue(item[$0]?.unpacked()) }.joined(separator: [0x7C]))
     }
 
-    static func text(_ value: AttributeValue?) -> [UInt8] {
+    static func formatKeyValue(_ value: AttributeValue?) -> [UInt8] {
         switch value {
         case .string(let bytes): bytes
         case .number(let number): number.text

@@ -8,20 +8,20 @@ extension WorkloadRequestBuilder {
     typealias StatementText = (text: String, parameters: [AttributeValue])
 
     /// - Returns: The request and its implicit condition on the existing item.
-    func statement(
+    func makePartiQLRequest(
         _ drawn: GeneratedOperation,
-        _ write: [UInt8],
-        _ attributes: WriteAttributes
+        writeID write: [UInt8],
+        attributes: IndexAndTTLAttributes
     ) -> (operation: DynamoAPI.Operation, condition: WriteCondition) {
         switch drawn.kind {
         case .put, .conditionalPut:
-            let item = self.put(drawn.key, write, attributes).key
-            return (Self.executeRequest(self.insertStatement(item)), .exists(false))
-        case .update: return (Self.executeRequest(self.updateStatement(key: drawn.key, write: write, attributes: attributes)), .exists(true))
-        case .delete: return (Self.executeRequest(self.deleteStatement(drawn.key)), .none)
+            let item = self.makePut(key: drawn.key, writeID: write, attributes: attributes).key
+            return (Self.makeExecuteStatement(self.insertStatement(item)), .exists(false))
+        case .update: return (Self.makeExecuteStatement(self.updateStatement(key: drawn.key, write: write, attributes: attributes)), .exists(true))
+        case .delete: return (Self.makeExecuteStatement(self.deleteStatement(drawn.key)), .none)
         case .strongGet, .eventualGet:
             let isConsistent = drawn.kind == .strongGet
-            return (Self.executeRequest(self.selectStatement(drawn.key), isConsistent: isConsistent), .none)
+            return (Self.makeExecuteStatement(self.selectStatement(drawn.key), isConsistent: isConsistent), .none)
         case .wide: preconditionFailure("asked for otherwise")
         }
     }
@@ -30,15 +30,15 @@ extension WorkloadRequestBuilder {
 
     func insertStatement(_ item: Item) -> StatementText {
         let entries = item.unpacked().entries
-        let members = entries.map { "'\(Self.text($0.name))': ?" }.joined(separator: ", ")
+        let members = entries.map { "'\(Self.decodeUTF8($0.name))': ?" }.joined(separator: ", ")
         return ("INSERT INTO \(Self.table) VALUE {\(members)}", entries.map(\.value))
     }
 
-    private func updateStatement(key: Int, write: [UInt8], attributes: WriteAttributes) -> StatementText {
-        let set = [(name: TablePlan.Names.write, value: .string(write))] + attributes.present
+    private func updateStatement(key: Int, write: [UInt8], attributes: IndexAndTTLAttributes) -> StatementText {
+        let set = [(name: TablePlan.AttributeNames.write, value: .string(write))] + attributes.present
         var text = "UPDATE \(Self.table) SET n = if_not_exists(n, 0) + 1"
-        for entry in set { text += ", \(Self.text(entry.name)) = ?" }
-        for name in attributes.absent { text += " REMOVE \(Self.text(name))" }
+        for entry in set { text += ", \(Self.decodeUTF8(entry.name)) = ?" }
+        for name in attributes.absent { text += " REMOVE \(Self.decodeUTF8(name))" }
         let (condition, values) = self.whereClause(key)
         return (text + condition, set.map(\.value) + values)
     }
@@ -55,11 +55,11 @@ extension WorkloadRequestBuilder {
 
     private func whereClause(_ key: Int) -> StatementText {
         let entries = self.keys[key].unpacked().entries
-        let text = entries.map { "\(Self.text($0.name)) = ?" }.joined(separator: " AND ")
+        let text = entries.map { "\(Self.decodeUTF8($0.name)) = ?" }.joined(separator: " AND ")
         return (" WHERE " + text, entries.map(\.value))
     }
 
-    private static func text(_ name: [UInt8]) -> String { String(decoding: name, as: UTF8.self) }
+    private static func decodeUTF8(_ name: [UInt8]) -> String { String(decoding: name, as: UTF8.self) }
 
     // MARK: Requests
 
@@ -67,24 +67,24 @@ extension WorkloadRequestBuilder {
     func selectStatement(of keys: [Int], isConsistent: Bool) -> DynamoAPI.Operation {
         let placeholders = keys.map { _ in "?" }.joined(separator: ", ")
         let text = "SELECT * FROM \(Self.table) WHERE p IN [\(placeholders)]"
-        return Self.executeRequest(
+        return Self.makeExecuteStatement(
             (text, keys.map { self.whereClause($0).parameters[0] }),
             isConsistent: isConsistent
         )
     }
 
-    func batch(_ texts: [StatementText], isConsistent: Bool = false) -> DynamoAPI.Operation {
-        let members = texts.map { Self.member($0, isConsistent: isConsistent) }
+    func makeStatementBatch(_ texts: [StatementText], isConsistent: Bool = false) -> DynamoAPI.Operation {
+        let members = texts.map { Self.makeStatementMember($0, isConsistent: isConsistent) }
         return .statement(.batch(StatementBatch(members: members)))
     }
 
-    func transaction(_ texts: [StatementText]) -> DynamoAPI.Operation {
-        let members = texts.map { Self.member($0, isConsistent: false) }
+    func makeStatementTransaction(_ texts: [StatementText]) -> DynamoAPI.Operation {
+        let members = texts.map { Self.makeStatementMember($0, isConsistent: false) }
         return .statement(.transaction(StatementTransaction(members: members)))
     }
 
-    private static func executeRequest(_ text: StatementText, isConsistent: Bool = false) -> DynamoAPI.Operation {
-        self.requireValid(text) { () throws(ServiceError) in
+    private static func makeExecuteStatement(_ text: StatementText, isConsistent: Bool = false) -> DynamoAPI.Operation {
+        self.requireValidStatement(text) { () throws(ServiceError) in
             .statement(
                 try StatementOperation(
                     Array(text.text.utf8),
@@ -95,9 +95,9 @@ extension WorkloadRequestBuilder {
         }
     }
 
-    private static func member(_ text: StatementText, isConsistent: Bool) -> StatementMember {
-        self.requireValid(text) { () throws(ServiceError) in
-            try StatementMember(
+    private static func makeStatementMember(_ text: StatementText, isConsistent: Bool) -> BatchedStatement {
+        self.requireValidStatement(text) { () throws(ServiceError) in
+            try BatchedStatement(
                 Array(text.text.utf8),
                 parameters: text.parameters,
                 consistentRead: isConsistent
@@ -105,7 +105,7 @@ extension WorkloadRequestBuilder {
         }
     }
 
-    private static func requireValid<Result>(
+    private static func requireValidStatement<Result>(
         _ text: StatementText,
         _ read: () throws(ServiceError) -> Result
     ) -> Result {

@@ -27,12 +27,12 @@ struct WorkloadRequestBuilder {
         for number in 0..<count {
             var map = AttributeMap()
             if plan.hasSortKey {
-                map[TablePlan.Names.sort] = .string(Self.keyName(number))
+                map[TablePlan.AttributeNames.sort] = .string(Self.keyName(number))
             }
-            map[TablePlan.Names.partition] = .string(Self.partition(of: number, plan))
+            map[TablePlan.AttributeNames.partition] = .string(Self.partitionKey(of: number, in: plan))
             keys.append(Item(map))
             if padding > 0 {
-                map[TablePlan.Names.padding] = .binary(
+                map[TablePlan.AttributeNames.padding] = .binary(
                     [UInt8](repeating: UInt8(number & 0xFF), count: padding)
                 )
             }
@@ -45,36 +45,36 @@ struct WorkloadRequestBuilder {
     static func keyName(_ number: Int) -> [UInt8] { Array("k\(number)".utf8) }
 
     /// Returns a name such as `w17`; string interpolation is several times slower.
-    static func writeName(_ id: UInt64) -> [UInt8] {
+    static func makeWriteID(_ id: UInt64) -> [UInt8] {
         var name = [UInt8(ascii: "w")]
         DecimalText.append(UInt(id), to: &name)
         return name
     }
 
     /// Under a sort key four items share a partition key.
-    static func partition(of number: Int, _ plan: TablePlan) -> [UInt8] {
+    static func partitionKey(of number: Int, in plan: TablePlan) -> [UInt8] {
         plan.hasSortKey ? Array("p\(number / 4)".utf8) : self.keyName(number)
     }
 
     /// The key as histories have it: `k17`, or `p4|k17`.
     func historyKey(_ number: Int) -> [UInt8] {
-        let partition = Self.partition(of: number, self.plan)
+        let partition = Self.partitionKey(of: number, in: self.plan)
         return self.plan.hasSortKey ? partition + [0x7C] + Self.keyName(number) : partition
     }
 
     /// Returns the history key for a stored key: token (8), length (2), partition key, sort key.
-    func keyName(stored key: [UInt8]) -> [UInt8] {
+    func historyKey(stored key: [UInt8]) -> [UInt8] {
         let end = 10 + (Int(key[8]) << 8 | Int(key[9]))
         return Array(self.plan.hasSortKey ? key[10..<end] + [0x7C] + key[end...] : key[10..<end])
     }
 
-    func put(_ key: Int, _ write: [UInt8], _ attributes: WriteAttributes) -> ItemWrite {
-        var item = self.templates[key].setting(TablePlan.Names.write, .string(write))
-        for (name, value) in attributes.present { item = item.setting(name, value) }
+    func makePut(key: Int, writeID write: [UInt8], attributes: IndexAndTTLAttributes) -> ItemWrite {
+        var item = self.templates[key].settingAttribute(TablePlan.AttributeNames.write, to: .string(write))
+        for (name, value) in attributes.present { item = item.settingAttribute(name, to: value) }
         return ItemWrite(table: Self.table, action: .put(item))
     }
 
-    func update(_ key: Int, _ write: [UInt8], _ attributes: WriteAttributes) -> ItemWrite {
+    func makeUpdate(key: Int, writeID write: [UInt8], attributes: IndexAndTTLAttributes) -> ItemWrite {
         var bindings = [Self.one, ValueBinding(":w", .string(write))]
         var text = Self.update
         if !attributes.present.isEmpty || !attributes.absent.isEmpty {
@@ -94,11 +94,11 @@ struct WorkloadRequestBuilder {
         return request
     }
 
-    func delete(_ key: Int) -> ItemWrite {
+    func makeDelete(key: Int) -> ItemWrite {
         ItemWrite(table: Self.table, action: .delete(key: self.keys[key]))
     }
 
-    func get(_ key: Int, isConsistent: Bool) -> GetItemRequest {
+    func makeGet(key: Int, isConsistent: Bool) -> GetItemRequest {
         var request = GetItemRequest(table: Self.table, key: self.keys[key])
         request.consistentRead = isConsistent
         return request
@@ -110,7 +110,7 @@ extension ItemWrite {
     private static let isAbsent = Array("attribute_not_exists(p)".utf8)
 
     /// Adds the condition that the item comes from this write, or that it is absent if nil.
-    func conditional(on previous: [UInt8]?) -> ItemWrite {
+    func requiringVersion(_ previous: [UInt8]?) -> ItemWrite {
         var write = self
         write.options.condition = previous == nil ? Self.isAbsent : Self.isPrevious
         write.options.bindings.values = previous.map { [ValueBinding(":previous", .string($0))] }

@@ -14,7 +14,7 @@ public struct FailureNarrative {
     private var open: [UInt64: (line: Int, began: HistoryTime, isRead: Bool)] = [:]
     private var events: [String] = []
     /// The keys and writes that the failure mentions.
-    private let keys: [KeyName]
+    private let keys: [InternedKey]
     private let writes: [Substring]
     /// Operations on other keys.
     private var others = 0
@@ -36,8 +36,8 @@ public struct FailureNarrative {
         self.end = end?.nanoseconds ?? .max
         self.linesMax = linesMax
         let words = (failure?.text ?? "").split { $0.isWhitespace || $0 == ":" || $0 == "," }
-        let all = (0..<UInt32(history.names.keyCount)).map { KeyName($0) }
-        self.keys = all.filter { words.contains(history.names.display($0)[...]) }
+        let all = (0..<UInt32(history.names.keyCount)).map { InternedKey($0) }
+        self.keys = all.filter { words.contains(history.names.displayName($0)[...]) }
         // Clients number their writes: w12.
         self.writes = words.filter { $0.first == "w" && $0.dropFirst().allSatisfy(\.isNumber) }
         for event in history.events { self.addEvent(event) }
@@ -65,14 +65,14 @@ public struct FailureNarrative {
         var lines = ["  cluster    " + names.joined(separator: ", ")]
         lines.append(
             "  settings   \(plan.partitionsPerTable) partitions, "
-                + "\(plan.isHybrid ? "hybrid" : "wall") timestamps, durability "
+                + "\(plan.usesHybridClocks ? "hybrid" : "wall") timestamps, durability "
                 + "\(plan.durability.rawValue), logs keep \(self.scenario.logRetained) "
                 + "entries for followers"
         )
         for from in plan.regions.indices {
             for to in plan.regions.indices where from < to {
                 let latencies = [plan.links[from][to], plan.links[to][from]].map {
-                    Self.milliseconds($0.latency)
+                    Self.formatMilliseconds($0.latency)
                 }
                 lines.append(
                     "  link       \(plan.regions[from].name) > \(plan.regions[to].name) "
@@ -84,7 +84,7 @@ public struct FailureNarrative {
             lines.append("  clock      \(name) \(clock.offset / 1_000_000) ms, \(clock.drift) ppm")
         }
         if let pause = self.scenario.repartitions?.pause {
-            lines.append("  partitions are split and merged, every \(Self.milliseconds(pause))")
+            lines.append("  partitions are split and merged, every \(Self.formatMilliseconds(pause))")
         }
         if let capacity = self.scenario.capacity { lines.append("  capacity   \(capacity.text)") }
         if let backups = self.scenario.backups {
@@ -95,22 +95,22 @@ public struct FailureNarrative {
         for cache in self.scenario.caches?.clusters ?? [] {
             lines.append(
                 "  cache      \(plan.regions[cache.region].name), \(cache.nodes) nodes, "
-                    + "\(cache.bytesMax) bytes, items \(Self.milliseconds(cache.itemLifetime)), "
-                    + "pages \(Self.milliseconds(cache.pageLifetime))"
+                    + "\(cache.bytesMax) bytes, items \(Self.formatMilliseconds(cache.itemLifetime)), "
+                    + "pages \(Self.formatMilliseconds(cache.pageLifetime))"
             )
         }
         let table = self.scenario.workload.table
         if !table.isPlain {
             var parts = table.indexes.map { "index \($0.kind.rawValue)" }
             if let expiry = table.timeToLive {
-                parts.append("items expire, swept every \(Self.milliseconds(expiry.period))")
+                parts.append("items expire, swept every \(Self.formatMilliseconds(expiry.period))")
             }
             lines.append("  table      " + parts.joined(separator: ", "))
         }
         return lines
     }
 
-    private static func milliseconds(_ span: Nanoseconds) -> String {
+    private static func formatMilliseconds(_ span: Nanoseconds) -> String {
         let tenths = (span + 50_000) / 100_000
         return tenths % 10 == 0 ? "\(tenths / 10) ms" : "\(tenths / 10).\(tenths % 10) ms"
     }
@@ -120,27 +120,27 @@ public struct FailureNarrative {
     private mutating func addEvent(_ event: HistoryEvent) {
         let names = self.history.names
         switch event {
-        case .fault(let note): self.addLine(at: note.time, "FAULT " + names.display(note.text))
-        case .heal(let note): self.addLine(at: note.time, "heal  " + names.display(note.text))
+        case .fault(let note): self.addLine(at: note.time, "FAULT " + names.displayName(note.text))
+        case .heal(let note): self.addLine(at: note.time, "heal  " + names.displayName(note.text))
         case .invoke(let invocation):
             guard invocation.time <= self.end else { return }
-            guard self.isRelevant(invocation.key) else {
+            guard self.isRelevantKey(invocation.key) else {
                 self.others += 1
                 return
             }
             let isRead = !invocation.operation.isWrite
             self.open[invocation.id] = (self.events.count, invocation.time, isRead)
-            self.addLine(at: invocation.time, self.text(invocation))
+            self.addLine(at: invocation.time, self.describeInvocation(invocation))
         case .ok(let done):
-            var text = self.open[done.id]?.isRead == true ? self.text(done.write) : "ok"
-            if done.previous != .unknown { text += ", replaced \(self.text(done.previous))" }
-            self.completeLine(for: done.id, at: done.time, text)
+            var text = self.open[done.id]?.isRead == true ? self.describeValue(done.write) : "ok"
+            if done.previous != .unknown { text += ", replaced \(self.describeValue(done.previous))" }
+            self.appendOutcome(for: done.id, at: done.time, text)
         case .fail(let rejection):
-            var text = names.display(rejection.error)
-            if rejection.previous != .unknown { text += ", saw \(self.text(rejection.previous))" }
-            self.completeLine(for: rejection.id, at: rejection.time, text)
+            var text = names.displayName(rejection.error)
+            if rejection.previous != .unknown { text += ", saw \(self.describeValue(rejection.previous))" }
+            self.appendOutcome(for: rejection.id, at: rejection.time, text)
         case .info(let info):
-            self.completeLine(for: info.id, at: info.time, "unknown: \(names.display(info.error))")
+            self.appendOutcome(for: info.id, at: info.time, "unknown: \(names.displayName(info.error))")
         case .apply(let record): self.addReplicatedWrite(record)
         case .responseDropped, .abandoned, .pageRequest, .row, .page, .table, .disassociate, .delivery, .final, .settled,
             .note:
@@ -148,57 +148,57 @@ public struct FailureNarrative {
         }
     }
 
-    private func isRelevant(_ key: KeyName) -> Bool { self.keys.isEmpty || self.keys.contains(key) }
+    private func isRelevantKey(_ key: InternedKey) -> Bool { self.keys.isEmpty || self.keys.contains(key) }
 
     /// Adds a line when a region's first replica receives another region's write.
-    private mutating func addReplicatedWrite(_ record: ApplyEvent) {
+    private mutating func addReplicatedWrite(_ record: ReplicaApplyEvent) {
         guard self.keys.contains(record.key), record.timestamp.region != record.region,
             self.replicated[record.region]?.contains(record.timestamp) != true
         else { return }
         self.replicated[record.region, default: []].append(record.timestamp)
         let names = self.history.names
-        let what = record.isDelete ? "a delete" : self.text(record.write)
+        let what = record.isDelete ? "a delete" : self.describeValue(record.write)
         self.addLine(
             at: record.time,
-            "\(names.display(region: record.region)) has \(names.display(record.key)) from "
-                + "\(names.display(region: record.timestamp.region)): \(what), "
+            "\(names.displayName(region: record.region)) has \(names.displayName(record.key)) from "
+                + "\(names.displayName(region: record.timestamp.region)): \(what), "
                 + record.decision.rawValue
         )
     }
 
     private mutating func addLine(at time: HistoryTime?, _ text: String) {
         guard time ?? 0 <= self.end else { return }
-        let since = (time ?? 0) - min(time ?? 0, World.start.nanoseconds)
-        self.events.append(TraceLine.secondsColumn(since) + "  " + text)
+        let since = (time ?? 0) - min(time ?? 0, SimulatedCluster.start.nanoseconds)
+        self.events.append(TraceLine.formatSeconds(since) + "  " + text)
     }
 
-    private mutating func completeLine(for id: UInt64, at time: HistoryTime, _ text: String) {
+    private mutating func appendOutcome(for id: UInt64, at time: HistoryTime, _ text: String) {
         guard let (line, began, _) = self.open.removeValue(forKey: id) else { return }
-        self.events[line] += " → \(text) (\(Self.milliseconds(time - began)))"
+        self.events[line] += " → \(text) (\(Self.formatMilliseconds(time - began)))"
     }
 
-    private func text(_ invocation: Invocation) -> String {
+    private func describeInvocation(_ invocation: Invocation) -> String {
         let names = self.history.names
-        let region = names.display(region: invocation.region)
-        let isSweep = invocation.client >= Clients.firstSweeper
+        let region = names.displayName(region: invocation.region)
+        let isSweep = invocation.client >= SimulatedClients.firstTTLClientID
         var text = isSweep ? "\(region) expiry: " : "\(region) client \(invocation.client): "
         if invocation.isConsistent { text += "strong " }
-        text += "\(invocation.operation.rawValue) \(names.display(invocation.key))"
-        if let write = invocation.write { text += " as \(names.display(write))" }
+        text += "\(invocation.operation.rawValue) \(names.displayName(invocation.key))"
+        if let write = invocation.write { text += " as \(names.displayName(write))" }
         switch invocation.condition {
         case .none: break
-        case .previous(let write): text += " if it is \(names.display(write))"
+        case .previous(let write): text += " if it is \(names.displayName(write))"
         case .exists(true): text += " if it exists"
         case .exists(false): text += " if it does not exist"
         }
         return text
     }
 
-    private func text(_ observed: ObservedValue) -> String {
+    private func describeValue(_ observed: ObservedValue) -> String {
         switch observed {
         case .unknown: "not recorded"
         case .nothing: "no item"
-        case .write(let write): self.history.names.display(write)
+        case .write(let write): self.history.names.displayName(write)
         }
     }
 }

@@ -2,7 +2,7 @@ public import Primitives
 
 /// The result of searching for a seed that exposes an injected bug.
 public struct MutationTestResult: Sendable {
-    public var bug: Bug
+    public var bug: InjectedBug
     /// The overrides with which the scenarios were generated.
     public var overrides: ScenarioGenerator.Overrides
     /// The seed that exposed the bug, or nil if none did.
@@ -24,24 +24,24 @@ public struct MutationTestResult: Sendable {
 ///
 /// Unspecified settings are chosen to trigger the bug, so a few seeds do the work of hundreds.
 public enum MutationTester {
-    public static func findSeed(
-        for bug: Bug,
+    public static func findFailingSeed(
+        for bug: InjectedBug,
         seeds: ClosedRange<UInt64>,
-        _ overrides: ScenarioGenerator.Overrides
+        overrides: ScenarioGenerator.Overrides
     ) -> MutationTestResult {
-        let overrides = overrides.tuned(for: bug)
+        let overrides = overrides.tunedToExpose(bug)
         var finding = MutationTestResult(bug: bug, overrides: overrides)
         var options = SimulationOptions()
         options.bug = bug
         options.checksInvariants = true
         for seed in seeds {
             finding.seedsTried += 1
-            let report = Simulator.run(ScenarioGenerator.scenario(seed: seed, overrides), options)
+            let report = Simulator.run(ScenarioGenerator.makeScenario(seed: seed, overrides: overrides), options)
             guard let failure = report.failures.first else { continue }
             // The failure counts only if the seed passes without the bug.
             var control = options
             control.bug = nil
-            let other = Simulator.run(ScenarioGenerator.scenario(seed: seed, overrides), control)
+            let other = Simulator.run(ScenarioGenerator.makeScenario(seed: seed, overrides: overrides), control)
             guard other.failures.isEmpty else { continue }
             finding.seed = seed
             finding.failure = failure
@@ -54,8 +54,8 @@ public enum MutationTester {
 
 extension ScenarioGenerator.Overrides {
     /// Fills in unspecified settings with those that expose a bug.
-    func tuned(for bug: Bug) -> Self {
-        let needs = Self.requirements(of: bug)
+    func tunedToExpose(_ bug: InjectedBug) -> Self {
+        let needs = Self.settingsToExpose(bug)
         var overrides = self
         if overrides.tables == .swarm { overrides.tables = needs.tables }
         if overrides.requests == .swarm { overrides.requests = needs.requests }
@@ -73,13 +73,13 @@ extension ScenarioGenerator.Overrides {
     }
 
     /// Returns the settings that expose a bug, with a low rate if client traffic is irrelevant.
-    private static func requirements(of bug: Bug) -> Self {
+    private static func settingsToExpose(_ bug: InjectedBug) -> Self {
         switch bug {
         case .indexEntryLeft, .indexBackfillSkips, .localEntryLeft,
             .expiryOfRenewed, .streamMissesRemote, .streamForgottenByLeader, .streamMissesExpiry,
             .shardBeginsLate, .logDroppedBeforeShard, .placeBeforeFunction:
             Self(tables: .full)
-        case .indexRecordedEarly: .indexed([.silence, .crash, .stall], rate: 100)
+        case .indexRecordedEarly: .withIndexes(faults: [.silence, .crash, .stall], rate: 100)
         case .snapshotWithoutEntries: Self(tables: .full, faults: [.wipe])
         case .namesakeFed, .openShardLost: Self(tables: .churn, rate: 5)
         case .changeHalfMade: Self(tables: .churn, rate: 5).withoutFaults
@@ -91,8 +91,8 @@ extension ScenarioGenerator.Overrides {
         case .windowNotShared: Self(.backlog)
         case .waitsOnlyGrow: Self(.leaderless, rate: 1)
         case .poisonKept: Self(.poison)
-        case .callWithoutLease: .indexed([.freeze])
-        case .callAfterStall: .indexed([.fullDisk], rate: 500)
+        case .callWithoutLease: .withIndexes(faults: [.freeze])
+        case .callAfterStall: .withIndexes(faults: [.fullDisk], rate: 500)
         case .scanEndsWithTable: Self(tables: .again, faults: [.stall], rate: 5)
         case .unprocessedThoughSent, .batchPartRepeated, .scanSkipsPartition, .emptyPageEndsQuery,
             .backwardPageLosesItem:
@@ -101,9 +101,9 @@ extension ScenarioGenerator.Overrides {
         case .writeIgnoresMark, .commitOfAnother, .successBeforeCommits, .absentKeyUnprotected,
             .tokenForgotten, .readMixesMoments:
             Self(requests: .transactions)
-        case .decisionUnsaved, .recoveryDecides: .transactional([.stall, .silence])
-        case .decidedTwice: .transactional([.stall])
-        case .snapshotWithoutMarks: .transactional([.wipe])
+        case .decisionUnsaved, .recoveryDecides: .withTransactions(faults: [.stall, .silence])
+        case .decidedTwice: .withTransactions(faults: [.stall])
+        case .snapshotWithoutMarks: .withTransactions(faults: [.wipe])
         case .leaseFromArrival: Self(faults: [.silence], rate: 5)
         case .copyCountedEarly: Self(faults: [.wipe])
         case .votesBeforeLearning, .oldCopyDroppedEarly, .demotedBeforePromoted, .nameUsedAgain:
@@ -121,18 +121,18 @@ extension ScenarioGenerator.Overrides {
             Self(tables: .full, requests: .single, faults: [.stall, .partition], repartitions: true)
         case .parentDropsBacklog: .repartitionedDuringCut
         case .throttledWriteHappens, .throttledChangesDropped: .throttled
-        case .archiveCursorEarly, .lateLoadOverwrites: .archived(.single, .crash)
-        case .heirsForgetArchive: .archived(.single, .stall, reshapes: true)
-        case .partsCountApart, .watermarkPassesMarks: .archived(.transactions, .stall)
+        case .archiveCursorEarly, .lateLoadOverwrites: .withBackups(requests: .single, fault: .crash)
+        case .heirsForgetArchive: .withBackups(requests: .single, fault: .stall, repartitions: true)
+        case .partsCountApart, .watermarkPassesMarks: .withBackups(requests: .transactions, fault: .stall)
         case .cacheFillOverwritesWrite, .cacheLastAnswerWins, .cacheStoresRefusedWrite,
             .cacheHitRenews, .cacheAnswersStrongReads:
             Self.cached.withoutFaults
         case .cacheMissesGap: .cached
-        case .strongReadStaysLocal, .readJoinsSentFence: Self.strong([]).withoutFaults
-        case .voteLeavesUnrecorded, .resubmittedTooSoon: .strong([.slow, .regionCut])
-        case .sharedEntryAppliedTwice: .strong([.crash])
-        case .stampFromLeadersClock: .strong([.regionClock], .wide)
-        case .catalogDissolvesAlone: .strong(nil)
+        case .strongReadStaysLocal, .readJoinsSentFence: Self.withStrongTable(faults: []).withoutFaults
+        case .voteLeavesUnrecorded, .resubmittedTooSoon: .withStrongTable(faults: [.slow, .regionCut])
+        case .sharedEntryAppliedTwice: .withStrongTable(faults: [.crash])
+        case .stampFromLeadersClock: .withStrongTable(faults: [.regionClock], requests: .wide)
+        case .catalogDissolvesAlone: .withStrongTable(faults: nil)
         case .tieByArrival, .tombstoneDropped, .stampFromWallClock, .clockKeepsAhead,
             .backfillOverwrites, .snapshotWithoutStamps, .replicatorSkips, .gapIgnored,
             .cursorBeforeCommit, .logDroppedBeforeCursor, .conditionOnStaleCopy, .readWithoutLease,
@@ -144,11 +144,11 @@ extension ScenarioGenerator.Overrides {
         }
     }
 
-    private static func indexed(_ faults: [FaultKind], rate: UInt64? = nil) -> Self {
+    private static func withIndexes(faults: [FaultKind], rate: UInt64? = nil) -> Self {
         Self(tables: .full, requests: .single, faults: faults, rate: rate)
     }
 
-    private static func transactional(_ faults: [FaultKind]) -> Self {
+    private static func withTransactions(faults: [FaultKind]) -> Self {
         Self(requests: .transactions, faults: faults)
     }
 
@@ -168,20 +168,20 @@ extension ScenarioGenerator.Overrides {
         return overrides
     }
 
-    private static func strong(_ faults: [FaultKind]?, _ requests: ScenarioGenerator.Requests = .single) -> Self
+    private static func withStrongTable(faults: [FaultKind]?, requests: ScenarioGenerator.RequestKinds = .single) -> Self
     {
         var overrides = Self(tables: .plain, requests: requests, faults: faults, rate: 40)
         overrides.isStrong = true
         return overrides
     }
 
-    private static func archived(
-        _ requests: ScenarioGenerator.Requests,
-        _ fault: FaultKind,
-        reshapes: Bool? = nil
+    private static func withBackups(
+        requests: ScenarioGenerator.RequestKinds,
+        fault: FaultKind,
+        repartitions: Bool? = nil
     ) -> Self {
         var overrides = Self(tables: .plain, requests: requests, faults: [fault], rate: 20)
-        overrides.repartitions = reshapes
+        overrides.repartitions = repartitions
         overrides.archives = true
         return overrides
     }
@@ -200,8 +200,8 @@ extension ScenarioGenerator.Overrides {
     }
 
     private init(
-        tables: ScenarioGenerator.Tables = .swarm,
-        requests: ScenarioGenerator.Requests = .swarm,
+        tables: ScenarioGenerator.TableFeatures = .swarm,
+        requests: ScenarioGenerator.RequestKinds = .swarm,
         faults: [FaultKind]? = nil,
         rate: UInt64? = nil,
         repartitions: Bool? = nil

@@ -12,7 +12,7 @@ extension Scenario {
     }
 
     /// Returns a change that shortens one fault.
-    static func shortening(fault index: Int) -> (inout Scenario) -> Void {
+    static func makeFaultShortener(at index: Int) -> (inout Scenario) -> Void {
         { scenario in
             let lasts = scenario.faults[index].lasts
             if lasts > .milliseconds(20) { scenario.faults[index].lasts = lasts / 4 }
@@ -20,7 +20,7 @@ extension Scenario {
     }
 
     /// The scenario with one region less; nil when its clients or its table need that region.
-    func without(region: Int) -> Scenario? {
+    func removingRegion(_ region: Int) -> Scenario? {
         guard self.strong == nil, self.disassociations.isEmpty else { return nil }
         var smaller = self
         let nodes = self.plan.regionOfNode
@@ -31,14 +31,14 @@ extension Scenario {
         }
         smaller.plan.links.remove(at: region)
         for row in smaller.plan.links.indices { smaller.plan.links[row].remove(at: region) }
-        smaller.workload = self.workload.without(region: region)
-        guard !smaller.workload.regions.isEmpty, self.routes == nil else { return nil }
-        smaller.backups = self.backups?.without(region: region)
-        smaller.caches = self.caches?.without(region: region)
+        smaller.workload = self.workload.removingRegion(region)
+        guard !smaller.workload.regions.isEmpty, self.globalEndpoint == nil else { return nil }
+        smaller.backups = self.backups?.removingRegion(region)
+        smaller.caches = self.caches?.removingRegion(region)
         let staying = nodes.indices.filter { nodes[$0] != region }
         smaller.plan.clocks = staying.map { self.plan.clocks[$0] }
         smaller.faults = self.faults.compactMap { planned in
-            let fault = planned.fault.mapped(
+            let fault = planned.fault.renumbered(
                 node: { staying.firstIndex(of: $0) },
                 region: { $0 == region ? nil : $0 > region ? $0 - 1 : $0 }
             )
@@ -50,12 +50,12 @@ extension Scenario {
 
 extension Fault {
     /// Renumbers the fault's nodes and regions, or returns nil if one of them is gone.
-    func mapped(node: (Int) -> Int?, region: (Int) -> Int?) -> Fault? {
-        func pair(_ from: Int?, _ to: Int?) -> (Int, Int)? {
+    func renumbered(node: (Int) -> Int?, region: (Int) -> Int?) -> Fault? {
+        func zipOptionals(_ from: Int?, _ to: Int?) -> (Int, Int)? {
             if let from, let to { (from, to) } else { nil }
         }
-        func nodes(_ from: Int, _ to: Int) -> (Int, Int)? { pair(node(from), node(to)) }
-        func regions(_ from: Int, _ to: Int) -> (Int, Int)? { pair(region(from), region(to)) }
+        func nodes(_ from: Int, _ to: Int) -> (Int, Int)? { zipOptionals(node(from), node(to)) }
+        func renumberRegions(_ from: Int, _ to: Int) -> (Int, Int)? { zipOptionals(region(from), region(to)) }
         switch self {
         case .crash(let one): return node(one).map { .crash(node: $0) }
         case .powerLoss(let one): return node(one).map { .powerLoss(node: $0) }
@@ -81,13 +81,13 @@ extension Fault {
         case .cache(let one, let index, let detail):
             return region(one).map { .cache(region: $0, place: index, detail) }
         case .sleep, .reboot: return self
-        case .targeted(let fault): return fault.mapped(region).map { .targeted($0) }
+        case .targeted(let fault): return fault.renumberingRegions(region).map { .targeted($0) }
         case .onLeader(let one, let key, let fault):
             guard let one = region(one) else { return nil }
-            return fault.mapped(node: node, region: region).map {
+            return fault.renumbered(node: node, region: region).map {
                 .onLeader(region: one, key: key, $0)
             }
-        case .nodes(let change): return change.mapped(node).map { .nodes($0) }
+        case .nodes(let change): return change.renumberingNodes(node).map { .nodes($0) }
         case .endpoint(let one, let detail):
             return region(one).map { .endpoint(region: $0, detail) }
         case .regionClock(let one, let by):
@@ -96,13 +96,13 @@ extension Fault {
         case .stall(let from, let to): return nodes(from, to).map { .stall(from: $0.0, to: $0.1) }
         case .reset(let from, let to): return nodes(from, to).map { .reset(from: $0.0, to: $0.1) }
         case .regionCut(let from, let to):
-            return regions(from, to).map { .regionCut(from: $0.0, to: $0.1) }
+            return renumberRegions(from, to).map { .regionCut(from: $0.0, to: $0.1) }
         case .regionReset(let from, let to):
-            return regions(from, to).map { .regionReset(from: $0.0, to: $0.1) }
+            return renumberRegions(from, to).map { .regionReset(from: $0.0, to: $0.1) }
         case .pauseReplication(let from, let to):
-            return regions(from, to).map { .pauseReplication(from: $0.0, to: $0.1) }
+            return renumberRegions(from, to).map { .pauseReplication(from: $0.0, to: $0.1) }
         case .link(let from, let to, let link):
-            return regions(from, to).map { .link(from: $0.0, to: $0.1, link) }
+            return renumberRegions(from, to).map { .link(from: $0.0, to: $0.1, link) }
         }
     }
 }

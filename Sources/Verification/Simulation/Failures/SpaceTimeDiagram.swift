@@ -14,13 +14,13 @@ public struct SpaceTimeDiagram {
         self.rowsMax = rowsMax
     }
 
-    public mutating func add(_ line: TraceLine) {
-        guard Self.isRelevant(line) else { return }
+    public mutating func addTraceLine(_ line: TraceLine) {
+        guard Self.shouldDraw(line) else { return }
         self.lines.append(line)
         if self.lines.count > 4 * self.rowsMax { self.lines.removeFirst(2 * self.rowsMax) }
     }
 
-    private static func isRelevant(_ line: TraceLine) -> Bool {
+    private static func shouldDraw(_ line: TraceLine) -> Bool {
         switch line.kind {
         case .tick, .turn, .dialled, .connected: false
         case .broken, .started, .killed, .asked, .answered, .fault, .heal: true
@@ -37,22 +37,22 @@ public struct SpaceTimeDiagram {
             }
         }
         used.sort()
-        var rows = [TraceLine.leftAligned("     seconds", 14) + self.header(used)]
-        for line in shown { rows.append(self.row(line, used)) }
+        var rows = [TraceLine.padRight("     seconds", to: 14) + self.renderHeader(nodes: used)]
+        for line in shown { rows.append(self.renderRow(line, nodes: used)) }
         return rows
     }
 
     private static let width = 8
 
-    private func header(_ used: [Int]) -> String {
-        used.map { TraceLine.leftAligned(self.shortName($0), Self.width) }.joined() + " "
-            + used.map { "\(self.shortName($0)) = \(self.names[$0])" }.joined(separator: ", ")
+    private func renderHeader(nodes used: [Int]) -> String {
+        used.map { TraceLine.padRight(self.shortNodeName($0), to: Self.width) }.joined() + " "
+            + used.map { "\(self.shortNodeName($0)) = \(self.names[$0])" }.joined(separator: ", ")
     }
 
-    private func shortName(_ node: Int) -> String { "n\(node)" }
+    private func shortNodeName(_ node: Int) -> String { "n\(node)" }
 
-    private func row(_ line: TraceLine, _ used: [Int]) -> String {
-        let time = TraceLine.secondsColumn(line.at.since(World.start))
+    private func renderRow(_ line: TraceLine, nodes used: [Int]) -> String {
+        let time = TraceLine.formatSeconds(line.at.since(SimulatedCluster.start))
         var cells = used.map { _ in Array("|" + String(repeating: " ", count: Self.width - 1)) }
         let from = used.firstIndex(of: line.node)
         if line.kind == .message, let from, let peer = line.peer,
@@ -70,7 +70,7 @@ public struct SpaceTimeDiagram {
         case .answered: text = "response " + text
         case .fault: text = "FAULT " + text
         case .heal: text = "heal " + text
-        case .broken: text = "stream to \(line.peer.map { self.shortName($0) } ?? "?") broken"
+        case .broken: text = "stream to \(line.peer.map { self.shortNodeName($0) } ?? "?") broken"
         case .started: text = "starts"
         case .killed: text = "dies"
         case .message, .tick, .turn, .dialled, .connected: break

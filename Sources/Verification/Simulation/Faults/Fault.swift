@@ -57,13 +57,13 @@ public enum Fault: Equatable, Sendable {
     case ambush(region: Int)
     /// The machine sleeps, so wall clocks advance but the monotonic clock does not.
     case sleep(Nanoseconds)
-    /// All processes end. When they start again wall clocks are later by `away`, and the monotonic
-    /// one shows `uptime`.
+    /// All processes stop; on restart, wall clocks are later by `away` and the monotonic clock
+    /// shows `uptime`.
     case reboot(away: Nanoseconds, uptime: Nanoseconds)
     /// Nodes are added and removed as soon as that is safe.
     ///
     /// An unfinished removal is cancelled when the fault ends.
-    case nodes(NodeChange)
+    case nodes(NodeMembershipChange)
     /// Something breaks at one node of a region's cache.
     case cache(region: Int, place: Int, CacheNodeFault)
     case targeted(TargetedFault)

@@ -22,7 +22,7 @@ final class MessageTriggeredFaults {
 
     private static let injectionsMax = 500
 
-    init(_ world: World, inject: @escaping (Fault, _ lasts: Nanoseconds) -> Void) {
+    init(_ world: SimulatedCluster, inject: @escaping (Fault, _ lasts: Nanoseconds) -> Void) {
         self.activeCounts = world.plan.regions.map { _ in 0 }
         self.regionOfNode = world.regionOfNode
         self.random = SplitMix64(seed: world.turnRandom.next())
@@ -33,23 +33,23 @@ final class MessageTriggeredFaults {
     func allowsSending(_ message: NodeCore.Message, from node: Int) -> Bool {
         guard !self.crashing.contains(node) else { return false }
         guard self.activeCounts[self.regionOfNode[node]] > 0, self.injections < Self.injectionsMax,
-            let odds = Self.odds(message), self.random.chance(1, outOf: odds)
+            let odds = Self.faultOdds(for: message), self.random.chance(1, outOf: odds)
         else { return true }
         self.injections += 1
         guard self.random.chance(2, outOf: 3) else {
-            let lasts = .milliseconds(300) + self.random.below(.seconds(3))
+            let lasts = .milliseconds(300) + self.random.next(below: .seconds(3))
             self.inject(.silence(node: node, inbound: true, outbound: true), lasts)
             return true
         }
         self.crashing.append(node)
-        self.inject(.crash(node: node), .milliseconds(1) + self.random.below(.seconds(1)))
+        self.inject(.crash(node: node), .milliseconds(1) + self.random.next(below: .seconds(1)))
         return self.random.chance(1, outOf: 2)
     }
 
     func nodeDied(_ node: Int) { self.crashing.removeAll { $0 == node } }
 
     /// Returns N such that one in N messages of this kind triggers a fault, favouring rare kinds.
-    private static func odds(_ message: NodeCore.Message) -> UInt64? {
+    private static func faultOdds(for message: NodeCore.Message) -> UInt64? {
         switch message {
         case .join, .joinResponse, .partitionReady, .partitionLost, .partitionEnded, .survive,
             .raft(_, _, _, .timeoutNow):

@@ -8,7 +8,7 @@ import Primitives
 /// A fault that the protocol cannot survive is skipped when it is due. Disks are lost only one at a
 /// time in an otherwise healthy region, or when an operator's command would allow it.
 final class SimulatedFaultInjector {
-    let world: World
+    let world: SimulatedCluster
     /// The scenario's faults, followed by those that messages triggered.
     private(set) var plan: [PlannedFault]
     private let plannedCount: Int
@@ -42,7 +42,7 @@ final class SimulatedFaultInjector {
         case targeted(TargetedFault, position: Int, isActive: Bool)
     }
 
-    init(_ world: World, _ plan: [PlannedFault]) {
+    init(_ world: SimulatedCluster, _ plan: [PlannedFault]) {
         self.world = world
         self.plan = plan
         self.plannedCount = plan.count
@@ -67,11 +67,11 @@ final class SimulatedFaultInjector {
             guard let leader = self.leader?(region, key) else { return }
             let first = self.allMachines(in: region)[0].index
             let trade = { (node: Int) in node == first ? leader : node == leader ? first : node }
-            self.plan[index].fault = fault.mapped(node: trade, region: { $0 }) ?? fault
+            self.plan[index].fault = fault.renumbered(node: trade, region: { $0 }) ?? fault
         }
         let planned = self.plan[index]
         // A message-triggered fault always starts, whatever has happened since.
-        guard index >= self.plannedCount || !self.isStopped && self.isAllowed(planned.fault) else {
+        guard index >= self.plannedCount || !self.isStopped && self.isSafeToInject(planned.fault) else {
             self.rejections[index] += 1
             if [.wipe, .nodes].contains(planned.fault.kind), !self.isStopped,
                 self.rejections[index] < Self.retryPolicy.most
@@ -83,11 +83,11 @@ final class SimulatedFaultInjector {
         }
         self.startedFaults.insert(index)
         self.isActive[index] = true
-        let text = planned.fault.summary(self.world)
-        self.world.trace.record(at: self.world.now, node: 0, .fault, detail: UInt64(index), text: text)
+        let text = planned.fault.describe(in: self.world)
+        self.world.trace.recordEvent(at: self.world.now, node: 0, .fault, detail: UInt64(index), text: text)
         self.logEvent?(false, text, index)
-        self.apply(planned.fault, for: planned.lasts)
-        self.notifyComponents(index, isActive: true)
+        self.applyFault(planned.fault, for: planned.lasts)
+        self.announceFaultChange(index, isActive: true)
         if planned.lasts > 0 {
             self.world.eventQueue.schedule(.faultEnds, index, at: self.world.now + planned.lasts)
         } else {
@@ -99,14 +99,14 @@ final class SimulatedFaultInjector {
         guard self.isActive[index] else { return }
         self.isActive[index] = false
         let fault = self.plan[index].fault
-        let text = fault.summary(self.world)
-        self.world.trace.record(at: self.world.now, node: 0, .heal, detail: UInt64(index), text: text)
+        let text = fault.describe(in: self.world)
+        self.world.trace.recordEvent(at: self.world.now, node: 0, .heal, detail: UInt64(index), text: text)
         self.logEvent?(true, text, index)
-        self.undo(fault)
-        self.notifyComponents(index, isActive: false)
+        self.revertFault(fault)
+        self.announceFaultChange(index, isActive: false)
     }
 
-    private func notifyComponents(_ index: Int, isActive: Bool) {
+    private func announceFaultChange(_ index: Int, isActive: Bool) {
         let fault = self.plan[index].fault
         if case .targeted(let fault) = fault {
             self.sendCommand?(.targeted(fault, position: index, isActive: isActive))
@@ -114,14 +114,14 @@ final class SimulatedFaultInjector {
         if [.cache, .region, .reboot].contains(fault.kind) { self.sendCommand?(.caches(self.activeFaults)) }
     }
 
-    /// Ends every fault that touches a region of the core, or all, and replaces disks that failed.
-    func heal(core: [Int]?) {
+    /// Ends the faults that affect these regions, or all faults if nil, and replaces failed disks.
+    func healFaults(inRegions: [Int]?) {
         for index in self.plan.indices where self.isActive[index] {
-            let touched = self.plan[index].fault.regions(self.world)
-            if let core, !touched.contains(where: core.contains) { continue }
+            let touched = self.plan[index].fault.affectedRegions(in: self.world)
+            if let inRegions, !touched.contains(where: inRegions.contains) { continue }
             self.endFault(index)
         }
-        for machine in self.world.machines where core?.contains(Int(machine.region.rank)) ?? true {
+        for machine in self.world.machines where inRegions?.contains(Int(machine.region.rank)) ?? true {
             self.replaceDisk(machine)
         }
     }
@@ -135,72 +135,72 @@ final class SimulatedFaultInjector {
     func stopInjecting() { self.isStopped = true }
     private(set) var isStopped = false
 
-    private func apply(_ fault: Fault, for lasts: Nanoseconds) {
+    private func applyFault(_ fault: Fault, for lasts: Nanoseconds) {
         let machines = self.world.machines
         switch fault {
-        case .crash(let node): self.takeDown(machines[node], .process)
-        case .powerLoss(let node): self.takeDown(machines[node], .power)
+        case .crash(let node): self.crashMachine(machines[node], kind: .process)
+        case .powerLoss(let node): self.crashMachine(machines[node], kind: .power)
         case .diskLoss(let node), .wipe(let node):
-            self.takeDown(machines[node], .process)
+            self.crashMachine(machines[node], kind: .process)
             self.world.loseDisk(machines[node])
         case .regionCrash(let region):
-            for machine in self.allMachines(in: region) { self.takeDown(machine, .process) }
-        case .freeze(let node): self.world.pause(machines[node])
+            for machine in self.allMachines(in: region) { self.crashMachine(machine, kind: .process) }
+        case .freeze(let node): self.world.pauseProcess(on: machines[node])
         case .cut, .isolate, .regionCut, .regionIsolate:
-            for position in self.pathIndexes(of: fault) { self.world.cut(position) }
+            for position in self.networkPathIndexes(of: fault) { self.world.cutLink(position) }
         case .stall:
             let end = self.world.now + lasts
-            for position in self.pathIndexes(of: fault) { self.world.stall(position, until: end) }
-        case .silence: for position in self.pathIndexes(of: fault) { self.world.hold(position) }
-        case .reset, .regionReset: for position in self.pathIndexes(of: fault) { self.world.reset(position) }
+            for position in self.networkPathIndexes(of: fault) { self.world.stallLink(position, until: end) }
+        case .silence: for position in self.networkPathIndexes(of: fault) { self.world.holdFrames(position) }
+        case .reset, .regionReset: for position in self.networkPathIndexes(of: fault) { self.world.resetConnection(position) }
         case .link(let from, let to, _): self.updateLinks(from: from, to: to)
         case .clock, .clockStep, .regionClock: self.updateClocks(fault)
         case .slowDisk(let node, _): self.updateDiskLatency(machines[node])
-        case .fullDisk(let node), .brokenDisk(let node): self.failDiskWrites(on: machines[node], fault)
+        case .fullDisk(let node), .brokenDisk(let node): self.failDiskWrites(on: machines[node], with: fault)
         case .bitRot(let node, let space, let position): self.corruptDisk(of: machines[node], space: space, near: position)
-        case .pauseReplication(let from, _): self.updatePauses(from)
+        case .pauseReplication(let from, _): self.updateReplicationPauses(from: from)
         case .deny(let region): self.sendCommand?(.permit(region: region))
         case .rejoin(let region): self.sendCommand?(.leave(region: region))
-        case .endpoint(let region, _): self.updateEndpoint(region)
-        case .ambush(let region): self.messageTriggers().activeCounts[region] += 1
+        case .endpoint(let region, _): self.updateEndpointFault(in: region)
+        case .ambush(let region): self.ensureMessageTriggers().activeCounts[region] += 1
         case .cache, .targeted, .onLeader: break
-        case .sleep(let span): self.world.sleep(span)
-        case .nodes(let change): self.world.membership.begin(change)
+        case .sleep(let span): self.world.simulateHostSleep(for: span)
+        case .nodes(let change): self.world.membership.beginChange(change)
         case .reboot(let away, let uptime):
             for machine in machines {
-                self.takeDown(machine, self.world.losesPower ? .power : .process)
+                self.crashMachine(machine, kind: self.world.losesPower ? .power : .process)
             }
-            self.world.reboot(away: away, uptime: uptime)
+            self.world.rebootHost(offlineFor: away, uptime: uptime)
         }
     }
 
-    private func undo(_ fault: Fault) {
+    private func revertFault(_ fault: Fault) {
         let machines = self.world.machines
         switch fault {
         case .crash(let node), .powerLoss(let node), .diskLoss(let node), .wipe(let node):
-            self.bringUp(machines[node])
+            self.restartMachine(machines[node])
         case .regionCrash(let region):
-            for machine in self.allMachines(in: region) { self.bringUp(machine) }
-        case .freeze(let node): self.world.resume(machines[node])
+            for machine in self.allMachines(in: region) { self.restartMachine(machine) }
+        case .freeze(let node): self.world.resumeProcess(on: machines[node])
         case .cut, .isolate, .regionCut, .regionIsolate:
-            for position in self.pathIndexes(of: fault) { self.world.heal(position) }
-        case .silence: for position in self.pathIndexes(of: fault) { self.world.release(position) }
+            for position in self.networkPathIndexes(of: fault) { self.world.healLink(position) }
+        case .silence: for position in self.networkPathIndexes(of: fault) { self.world.releaseFrames(position) }
         case .stall, .reset, .regionReset, .bitRot, .sleep, .cache, .targeted, .onLeader: break
-        case .nodes(let change): self.world.membership.cancel(change)
+        case .nodes(let change): self.world.membership.cancelRemoval(change)
         case .link(let from, let to, _): self.updateLinks(from: from, to: to)
         case .clock, .clockStep, .regionClock: self.updateClocks(fault)
         case .slowDisk(let node, _): self.updateDiskLatency(machines[node])
         case .fullDisk(let node), .brokenDisk(let node): self.restoreDiskWrites(on: machines[node])
-        case .pauseReplication(let from, _): self.updatePauses(from)
+        case .pauseReplication(let from, _): self.updateReplicationPauses(from: from)
         case .deny(let region): self.sendCommand?(.permit(region: region))
         case .rejoin(let region): self.sendCommand?(.join(region: region))
-        case .endpoint(let region, _): self.updateEndpoint(region)
-        case .ambush(let region): self.messageTriggers().activeCounts[region] -= 1
-        case .reboot: for machine in machines { self.bringUp(machine) }
+        case .endpoint(let region, _): self.updateEndpointFault(in: region)
+        case .ambush(let region): self.ensureMessageTriggers().activeCounts[region] -= 1
+        case .reboot: for machine in machines { self.restartMachine(machine) }
         }
     }
 
-    private func messageTriggers() -> MessageTriggeredFaults {
+    private func ensureMessageTriggers() -> MessageTriggeredFaults {
         if let ambush = self.world.messageTriggers { return ambush }
         let ambush = MessageTriggeredFaults(self.world) { [unowned self] fault, lasts in
             self.world.eventQueue.schedule(.faultBegins, self.plan.count, at: self.world.now)
@@ -215,35 +215,35 @@ final class SimulatedFaultInjector {
 
     /// Returns a region's machines, including future and removed ones, so a heal covers the same
     /// set.
-    private func allMachines(in region: Int) -> [Machine] {
+    private func allMachines(in region: Int) -> [SimulatedMachine] {
         self.world.machines.filter { Int($0.region.rank) == region }
     }
 
-    private func takeDown(_ machine: Machine, _ death: World.CrashKind) {
+    private func crashMachine(_ machine: SimulatedMachine, kind death: SimulatedCluster.CrashKind) {
         machine.downReasons += 1
-        self.world.kill(machine, death)
+        self.world.killProcess(on: machine, kind: death)
         self.world.messageTriggers?.nodeDied(machine.index)
     }
 
-    private func bringUp(_ machine: Machine) {
+    private func restartMachine(_ machine: SimulatedMachine) {
         machine.downReasons -= 1
         if machine.downReasons == 0, !machine.isAlive, !machine.hasFailed {
-            self.world.boot(machine)
+            self.world.startProcess(on: machine)
         }
     }
 
     /// Schedules a disk replacement for a process that stopped because its store was unreadable.
-    func storeFailed(_ machine: Machine) {
-        self.world.after(.seconds(3)) { [unowned self] in self.replaceDisk(machine) }
+    func scheduleDiskReplacement(_ machine: SimulatedMachine) {
+        self.world.schedule(after: .seconds(3)) { [unowned self] in self.replaceDisk(machine) }
     }
 
-    private func replaceDisk(_ machine: Machine) {
+    private func replaceDisk(_ machine: SimulatedMachine) {
         guard let failure = machine.failure, !machine.isAlive else { return }
-        let text = "\(self.world.name(machine.index)): disk replaced, \(failure.message)"
+        let text = "\(self.world.nodeName(machine.index)): disk replaced, \(failure.message)"
         self.logEvent?(true, text, nil)
         self.world.loseDisk(machine)
         self.corrupted.removeAll { $0 == machine.index }
-        if machine.downReasons == 0 { self.world.boot(machine) }
+        if machine.downReasons == 0 { self.world.startProcess(on: machine) }
     }
 
     // MARK: Disks
@@ -257,7 +257,7 @@ final class SimulatedFaultInjector {
         self.corrupted.filter { self.world.regionOfNode[$0] == self.world.regionOfNode[node] }
     }
 
-    private func isAllowed(_ fault: Fault) -> Bool {
+    private func isSafeToInject(_ fault: Fault) -> Bool {
         switch fault {
         case .diskLoss(let node), .bitRot(let node, _, _):
             // The other copies have to be a majority.
@@ -265,8 +265,8 @@ final class SimulatedFaultInjector {
             return min(nodes, self.world.plan.replicationFactor) > 2 && self.mayLoseDisk(of: node)
         case .wipe(let node):
             // A corrupt disk counts as lost.
-            return self.world.survives(losing: node, and: self.corruptedNodes(inRegionOf: node))
-        case .nodes(let change): return self.world.membership.allows(change, lost: self.corrupted)
+            return self.world.canSafelyWipe(node: node, alreadyLost: self.corruptedNodes(inRegionOf: node))
+        case .nodes(let change): return self.world.membership.isChangeSafe(change, lostDisks: self.corrupted)
         case .crash, .powerLoss, .freeze, .regionCrash, .cut, .isolate, .regionCut,
             .regionIsolate, .stall, .silence, .reset, .regionReset, .link, .clock, .clockStep,
             .regionClock, .slowDisk, .fullDisk, .brokenDisk, .pauseReplication, .deny, .rejoin,
@@ -275,16 +275,16 @@ final class SimulatedFaultInjector {
         }
     }
 
-    private func corruptDisk(of machine: Machine, space: UInt8, near position: UInt64) {
+    private func corruptDisk(of machine: SimulatedMachine, space: UInt8, near position: UInt64) {
         let key = withUnsafeBytes(of: position.bigEndian) { Array($0) }
         // A number that is not a key space selects the journal.
         let isCorrupt =
-            StoreSpace(rawValue: space).map { machine.disk.items.corruptRecord($0, near: key) }
+            StoreKeyspace(rawValue: space).map { machine.disk.items.corruptRecord($0, near: key) }
             ?? machine.disk.corruptJournal()
         if isCorrupt { self.corrupted.append(machine.index) }
     }
 
-    private func failDiskWrites(on machine: Machine, _ fault: Fault) {
+    private func failDiskWrites(on machine: SimulatedMachine, with fault: Fault) {
         self.brokenDisks[machine.index] += 1
         if case .fullDisk = fault {
             machine.disk.files.writeError = .noSpace("No space left on device")
@@ -293,12 +293,12 @@ final class SimulatedFaultInjector {
         }
     }
 
-    private func restoreDiskWrites(on machine: Machine) {
+    private func restoreDiskWrites(on machine: SimulatedMachine) {
         self.brokenDisks[machine.index] -= 1
         if self.brokenDisks[machine.index] == 0 { machine.disk.files.writeError = nil }
     }
 
-    private func updateDiskLatency(_ machine: Machine) {
+    private func updateDiskLatency(_ machine: SimulatedMachine) {
         machine.extraSyncDelay = 0
         for case .slowDisk(machine.index, let time) in self.activeFaults {
             machine.extraSyncDelay = max(machine.extraSyncDelay, time)
@@ -310,21 +310,21 @@ final class SimulatedFaultInjector {
     /// Recomputes the clocks that a fault affects from all active faults.
     private func updateClocks(_ fault: Fault) {
         let faults = self.activeFaults
-        func setting(_ machine: Machine) -> ClusterPlan.ClockSetting {
-            let setting = self.world.plan.clock(of: machine.index, under: faults)
+        func setting(_ machine: SimulatedMachine) -> ClusterPlan.ClockSetting {
+            let setting = self.world.plan.clockSetting(of: machine.index, under: faults)
             self.world.greatestSkew = max(self.world.greatestSkew, setting.offset.magnitude)
             return setting
         }
         switch fault {
         case .clock(let node, _):
             let machine = self.world.machines[node]
-            machine.clock.set(setting(machine), now: self.world.now)
+            machine.clock.setOffsetAndDrift(setting(machine), now: self.world.now)
         case .clockStep(let node, _):
             let machine = self.world.machines[node]
-            machine.clock.step(to: setting(machine).offset)
+            machine.clock.step(toOffset: setting(machine).offset)
         case .regionClock(let region, _):
             for machine in self.allMachines(in: region) {
-                machine.clock.set(setting(machine), now: self.world.now)
+                machine.clock.setOffsetAndDrift(setting(machine), now: self.world.now)
             }
         default: preconditionFailure("a fault of no clock")
         }
@@ -333,30 +333,30 @@ final class SimulatedFaultInjector {
     // MARK: Links
 
     /// The paths from one region to another, or between the nodes of one.
-    private func pathIndexes(from: Int, to: Int) -> [Int] {
+    private func networkPathIndexes(from: Int, to: Int) -> [Int] {
         self.allMachines(in: from).flatMap { sender in
             self.allMachines(in: to).filter { $0 !== sender }.map {
-                self.world.pathIndex(sender.index, $0.index)
+                self.world.pathIndex(from: sender.index, to: $0.index)
             }
         }
     }
 
     /// The paths that a fault of the network breaks.
-    private func pathIndexes(of fault: Fault) -> [Int] {
+    private func networkPathIndexes(of fault: Fault) -> [Int] {
         switch fault {
         case .cut(let from, let to), .stall(let from, let to), .reset(let from, let to):
-            return [self.world.pathIndex(from, to)]
+            return [self.world.pathIndex(from: from, to: to)]
         case .regionCut(let from, let to), .regionReset(let from, let to):
-            return self.pathIndexes(from: from, to: to)
+            return self.networkPathIndexes(from: from, to: to)
         case .regionIsolate(let region):
             return self.world.plan.regions.indices.filter { $0 != region }.flatMap {
-                self.pathIndexes(from: region, to: $0) + self.pathIndexes(from: $0, to: region)
+                self.networkPathIndexes(from: region, to: $0) + self.networkPathIndexes(from: $0, to: region)
             }
         case .isolate(let node, let inbound, let outbound),
             .silence(let node, let inbound, let outbound):
             return self.world.machines.indices.filter { $0 != node }.flatMap { other in
-                (inbound ? [self.world.pathIndex(other, node)] : [])
-                    + (outbound ? [self.world.pathIndex(node, other)] : [])
+                (inbound ? [self.world.pathIndex(from: other, to: node)] : [])
+                    + (outbound ? [self.world.pathIndex(from: node, to: other)] : [])
             }
         default: preconditionFailure("a fault of no path")
         }
@@ -366,13 +366,13 @@ final class SimulatedFaultInjector {
     private func updateLinks(from: Int, to: Int) {
         var settings: LinkSettings?
         for case .link(from, to, let other) in self.activeFaults { settings = other }
-        for position in self.pathIndexes(from: from, to: to) {
-            self.world.setLink(position, settings ?? self.world.paths[position].base)
+        for position in self.networkPathIndexes(from: from, to: to) {
+            self.world.setLinkSettings(at: position, to: settings ?? self.world.paths[position].base)
         }
     }
 
     /// Applies the latest active fault to a region's endpoint.
-    private func updateEndpoint(_ region: Int) {
+    private func updateEndpointFault(in region: Int) {
         var detail: SimulatedEndpointFault?
         for case .endpoint(region, let other) in self.activeFaults { detail = other }
         // As on a real cluster, a silence that drops writes overrides one that holds them.
@@ -382,12 +382,12 @@ final class SimulatedFaultInjector {
         self.sendCommand?(.endpoint(region: region, detail))
     }
 
-    private func updatePauses(_ from: Int) {
+    private func updateReplicationPauses(from: Int) {
         self.sendCommand?(.pause(region: from, to: self.pausedDestinations(of: from)))
     }
 
     /// Sends a process its region's replication permission, if the plan ever denies it.
-    func sendPermission(to machine: Machine) {
+    func sendReplicationPermission(to machine: SimulatedMachine) {
         let fault = Fault.deny(region: Int(machine.region.rank))
         guard machine.isAlive, self.plan.contains(where: { $0.fault == fault }) else { return }
         self.world.enqueue(.deny(self.activeFaults.contains(fault) ? .all : .named([])), to: machine)
@@ -403,26 +403,26 @@ final class SimulatedFaultInjector {
 
 extension Fault {
     /// The fault in words.
-    func summary(_ world: World) -> String {
+    func describe(in world: SimulatedCluster) -> String {
         let regions = world.plan.regions.map(\.name)
         switch self {
-        case .crash(let node): return "crash \(world.name(node))"
-        case .powerLoss(let node): return "power loss \(world.name(node))"
-        case .freeze(let node): return "freeze \(world.name(node))"
-        case .diskLoss(let node): return "disk loss \(world.name(node))"
-        case .wipe(let node): return "wipe \(world.name(node))"
+        case .crash(let node): return "crash \(world.nodeName(node))"
+        case .powerLoss(let node): return "power loss \(world.nodeName(node))"
+        case .freeze(let node): return "freeze \(world.nodeName(node))"
+        case .diskLoss(let node): return "disk loss \(world.nodeName(node))"
+        case .wipe(let node): return "wipe \(world.nodeName(node))"
         case .regionCrash(let region): return "crash \(regions[region])"
-        case .cut(let from, let to): return "cut \(world.name(from)) > \(world.name(to))"
+        case .cut(let from, let to): return "cut \(world.nodeName(from)) > \(world.nodeName(to))"
         case .isolate(let node, let inbound, let outbound),
             .silence(let node, let inbound, let outbound):
             let direction = inbound && outbound ? "" : inbound ? " inbound" : " outbound"
-            return "\(self.kind == .silence ? "silence" : "isolate") \(world.name(node))\(direction)"
+            return "\(self.kind == .silence ? "silence" : "isolate") \(world.nodeName(node))\(direction)"
         case .regionClock(let region, let difference):
             return "clock \(regions[region]) \(difference / 1_000_000) ms"
         case .regionCut(let from, let to): return "cut \(regions[from]) > \(regions[to])"
         case .regionIsolate(let region): return "isolate \(regions[region])"
-        case .stall(let from, let to): return "stall \(world.name(from)) > \(world.name(to))"
-        case .reset(let from, let to): return "reset \(world.name(from)) > \(world.name(to))"
+        case .stall(let from, let to): return "stall \(world.nodeName(from)) > \(world.nodeName(to))"
+        case .reset(let from, let to): return "reset \(world.nodeName(from)) > \(world.nodeName(to))"
         case .regionReset(let from, let to): return "reset \(regions[from]) > \(regions[to])"
         case .link(let from, let to, let settings):
             var parts = ["link \(regions[from]) > \(regions[to])"]
@@ -431,24 +431,24 @@ extension Fault {
             if let bandwidth = settings.bandwidth { parts.append("\(bandwidth) B/s") }
             return parts.joined(separator: ", ")
         case .clock(let node, let setting):
-            return "clock \(world.name(node)) \(setting.offset / 1_000_000) ms, "
+            return "clock \(world.nodeName(node)) \(setting.offset / 1_000_000) ms, "
                 + "\(setting.drift) ppm"
         case .clockStep(let node, let difference):
-            return "clock step \(world.name(node)) \(difference / 1_000_000) ms"
+            return "clock step \(world.nodeName(node)) \(difference / 1_000_000) ms"
         case .slowDisk(let node, let time):
-            return "slow disk \(world.name(node)) \(time / 1_000_000) ms"
-        case .fullDisk(let node): return "full disk \(world.name(node))"
-        case .brokenDisk(let node): return "broken disk \(world.name(node))"
-        case .bitRot(let node, _, _): return "bit rot \(world.name(node))"
+            return "slow disk \(world.nodeName(node)) \(time / 1_000_000) ms"
+        case .fullDisk(let node): return "full disk \(world.nodeName(node))"
+        case .brokenDisk(let node): return "broken disk \(world.nodeName(node))"
+        case .bitRot(let node, _, _): return "bit rot \(world.nodeName(node))"
         case .pauseReplication(let from, let to):
             return "pause replication \(regions[from]) > \(regions[to])"
         case .deny(let region): return "deny replication \(regions[region])"
         case .rejoin(let region): return "rejoin \(regions[region])"
-        case .nodes(let change): return change.summary(world)
+        case .nodes(let change): return change.describe(in: world)
         case .ambush(let region): return "ambush \(regions[region])"
         case .cache(let region, let position, let detail):
-            return detail.summary(region: regions[region], node: position)
-        case .targeted(let fault): return fault.summary(regions)
+            return detail.describe(region: regions[region], node: position)
+        case .targeted(let fault): return fault.describe(regionNames: regions)
         case .onLeader(_, let key, let fault): return "\(fault.kind.rawValue) the leader of k\(key)"
         case .sleep(let span): return "sleep \(span.seconds)"
         case .reboot(let away, let uptime):
@@ -460,9 +460,9 @@ extension Fault {
     }
 
     /// The regions that it touches.
-    func regions(_ world: World) -> [Int] {
+    func affectedRegions(in world: SimulatedCluster) -> [Int] {
         var touched: [Int] = []
-        _ = self.mapped(
+        _ = self.renumbered(
             node: { node in
                 touched.append(world.regionOfNode[node])
                 return node

@@ -30,7 +30,7 @@ public enum TargetedFault: Equatable, Sendable {
         }
     }
 
-    func summary(_ regions: [String]) -> String {
+    func describe(regionNames regions: [String]) -> String {
         switch self {
         case .request(let fault):
             return "request \(fault.effect)" + (fault.region.map { " " + regions[$0] } ?? "")
@@ -46,7 +46,7 @@ public enum TargetedFault: Equatable, Sendable {
     }
 
     /// Renumbers the fault's regions; returns nil if one of them is gone.
-    func mapped(_ region: (Int) -> Int?) -> TargetedFault? {
+    func renumberingRegions(_ region: (Int) -> Int?) -> TargetedFault? {
         switch self {
         case .request(var fault):
             guard let rank = fault.region else { return self }
@@ -65,7 +65,7 @@ public enum TargetedFault: Equatable, Sendable {
     }
 }
 
-/// An effect for selected requests to the clients' table, with the options of `EffectRule`.
+/// An effect for selected requests to the clients' table, with the options of `RequestFaultRule`.
 public struct RequestFault: Equatable, Sendable {
     /// A request effect, or the shape of an endpoint fault.
     public var effect: String
@@ -85,8 +85,8 @@ public struct RequestFault: Equatable, Sendable {
     public init(_ effect: String) { self.effect = effect }
 
     /// The shared rule, which leaves the region and the keys to its caller.
-    func rule(seed: UInt64) throws(EffectRule.Rejection) -> EffectRule {
-        try EffectRule(
+    func makeEffectRule(seed: UInt64) throws(RequestFaultRule.ValidationError) -> RequestFaultRule {
+        try RequestFaultRule(
             effect: self.effect,
             operations: self.operations,
             nth: self.nth,
@@ -146,7 +146,7 @@ extension TargetedFault {
     /// Reads a scenario file's fault; returns nil if `name` is not that of a targeted fault.
     init?(_ name: String, json: JSONValue, regions count: Int) throws(ScenarioError) {
         func region(_ name: String = "region") throws(ScenarioError) -> Int {
-            try json.index(name, below: count)
+            try json.requireIndex(name, below: count)
         }
         let keys = json["keys"]?.array?.compactMap(\.int)
         let optionalRegion = json["region"] == nil ? nil : try region()
@@ -154,7 +154,7 @@ extension TargetedFault {
         case .request:
             var fault = RequestFault(json["effect"]?.string ?? "")
             (fault.region, fault.keys, fault.seed) = (optionalRegion, keys, json.seed)
-            fault.operations = json.list("operations").compactMap(\.string)
+            fault.operations = json.arrayMember("operations").compactMap(\.string)
             (fault.nth, fault.times) = (json["nth"]?.uint64, json["times"]?.uint64)
             (fault.sharePpm, fault.latencyUs) = (
                 json["sharePpm"]?.uint64, json["latencyUs"]?.uint64
@@ -163,8 +163,8 @@ extension TargetedFault {
             guard keys == nil || fault.effect != RequestEffect.duplicateDelivery.rawValue else {
                 throw ScenarioError("duplicate-delivery takes no \"keys\"")
             }
-            do throws(EffectRule.Rejection) {
-                _ = try fault.rule(seed: 0)
+            do throws(RequestFaultRule.ValidationError) {
+                _ = try fault.makeEffectRule(seed: 0)
             } catch {
                 throw ScenarioError(error.message)
             }

@@ -5,8 +5,8 @@ import RequestFaults
 
 /// Applies targeted faults to the simulated gateway and to nodes, and counts their effects.
 final class TargetedFaultInjector {
-    private let world: World
-    private unowned let clients: Clients
+    private let world: SimulatedCluster
+    private unowned let clients: SimulatedClients
     private let seed: UInt64
     /// The active faults that nodes apply, with their indexes among the scenario's faults.
     private var active: [(place: Int, fault: TargetedFault)] = []
@@ -16,12 +16,12 @@ final class TargetedFaultInjector {
     private static let listedMax = 100
     private static let deliveredMax: UInt64 = 4
 
-    init(_ clients: Clients, seed: UInt64) {
+    init(_ clients: SimulatedClients, seed: UInt64) {
         (self.world, self.clients, self.seed) = (clients.world, clients, seed ^ 0x7A26_E7ED)
-        clients.rules = RequestFaultInjector(clients)
+        clients.requestFaults = RequestFaultInjector(clients)
         self.world.onFaultEffect = { [unowned self] effect in
             switch effect {
-            case .servedStale(let id): self.clients.rules?.markStale(id.number)
+            case .servedStale(let id): self.clients.requestFaults?.markResponseStale(id.number)
             case .delivered(let faultIndex, .success(let changes)):
                 self.counts[Int(faultIndex), default: 0] += UInt64(changes.count)
             default: break
@@ -29,45 +29,45 @@ final class TargetedFaultInjector {
         }
     }
 
-    /// See ``Report/faultEffects``.
+    /// The number of requests or changes that each fault affected, by fault index.
     var effects: [Int: UInt64] {
-        self.counts.merging(self.clients.rules?.hits ?? [:], uniquingKeysWith: +)
+        self.counts.merging(self.clients.requestFaults?.hits ?? [:], uniquingKeysWith: +)
     }
 
-    func begin(_ fault: TargetedFault, at faultIndex: Int) {
+    func activateFault(_ fault: TargetedFault, at faultIndex: Int) {
         switch fault {
         case .deliver(let choice, let source, let destination):
-            self.deliver(choice, from: source, to: destination, as: faultIndex)
+            self.deliverPausedChanges(choice, from: source, to: destination, as: faultIndex)
         case .request(let request) where request.effect != RequestEffect.duplicateDelivery.rawValue:
-            self.clients.rules?.begin(request, self.rule(request, at: faultIndex), at: faultIndex)
+            self.clients.requestFaults?.activateFault(request, rule: self.makeEffectRule(request, at: faultIndex), at: faultIndex)
         case .request, .pauseKeys, .pauseIndex, .pauseStream:
             self.active.append((faultIndex, fault))
-            self.machines(in: fault.region).forEach(self.sendActiveFaults)
+            self.liveMachines(in: fault.region).forEach(self.sendActiveFaults)
         }
     }
 
-    func end(_ faultIndex: Int) {
-        self.clients.rules?.end(faultIndex)
+    func deactivateFault(at faultIndex: Int) {
+        self.clients.requestFaults?.deactivateFault(at: faultIndex)
         guard let index = self.active.firstIndex(where: { $0.place == faultIndex }) else { return }
         let fault = self.active.remove(at: index).fault
-        for machine in self.machines(in: fault.region) {
-            self.counts[faultIndex, default: 0] += self.effectCount(of: fault, at: faultIndex, on: machine)
+        for machine in self.liveMachines(in: fault.region) {
+            self.counts[faultIndex, default: 0] += self.countFaultHits(of: fault, at: faultIndex, on: machine)
             self.sendActiveFaults(to: machine)
         }
     }
 
     /// A process that starts during a fault gets it too.
-    func processStarted(_ machine: Machine) { if !self.active.isEmpty { self.sendActiveFaults(to: machine) } }
+    func processStarted(_ machine: SimulatedMachine) { if !self.active.isEmpty { self.sendActiveFaults(to: machine) } }
 
-    private func rule(_ fault: RequestFault, at faultIndex: Int) -> EffectRule {
-        guard let rule = try? fault.rule(seed: self.seed &+ UInt64(faultIndex)) else {
+    private func makeEffectRule(_ fault: RequestFault, at faultIndex: Int) -> RequestFaultRule {
+        guard let rule = try? fault.makeEffectRule(seed: self.seed &+ UInt64(faultIndex)) else {
             preconditionFailure("a scenario has only valid request faults")
         }
         return rule
     }
 
     /// The running nodes of a region, or of all regions.
-    private func machines(in region: Int?) -> [Machine] {
+    private func liveMachines(in region: Int?) -> [SimulatedMachine] {
         self.world.machines.filter {
             $0.isAlive && region ?? Int($0.region.rank) == Int($0.region.rank)
         }
@@ -76,22 +76,22 @@ final class TargetedFaultInjector {
     // MARK: Pauses and duplicates
 
     /// Replaces a node's pauses and duplicate deliveries with those of the active faults.
-    private func sendActiveFaults(to machine: Machine) {
+    private func sendActiveFaults(to machine: SimulatedMachine) {
         let (table, region) = (WorkloadRequestBuilder.table, Int(machine.region.rank))
-        var (pauses, duplicates) = (FeedPauses(), [DuplicateRule]())
+        var (pauses, duplicates) = (ChangeFeedPauses(), [DuplicateDeliveryRule]())
         for (faultIndex, fault) in self.active where fault.region ?? region == region {
             switch fault {
             case .pauseKeys(let keys, _, let to):
-                pauses.keys += keys.compactMap(self.pattern).map {
-                    FeedPauses.Key(table: table, to: RegionID(UInt8(to)), $0)
+                pauses.keys += keys.compactMap(self.makeKeyPattern).map {
+                    ChangeFeedPauses.Key(table: table, to: RegionID(UInt8(to)), $0)
                 }
             case .pauseIndex(let index, _):
-                pauses.indexes.append(FeedPauses.Index(table: table, index: index?.rawValue))
+                pauses.indexes.append(ChangeFeedPauses.Index(table: table, index: index?.rawValue))
             case .pauseStream: pauses.streams = [table]
             case .request(let request):
-                let counter = self.rule(request, at: faultIndex).counter
+                let counter = self.makeEffectRule(request, at: faultIndex).counter
                 duplicates.append(
-                    DuplicateRule(id: "\(faultIndex)", RequestFilter(table: table), counter)
+                    DuplicateDeliveryRule(id: "\(faultIndex)", RequestFilter(table: table), counter)
                 )
             case .deliver: preconditionFailure("a delivery does not last")
             }
@@ -100,13 +100,13 @@ final class TargetedFaultInjector {
         if machine.isAlive { self.world.enqueue(.duplicateDeliveries(duplicates), to: machine) }
     }
 
-    private func pattern(ofKey number: Int) -> KeyPattern? {
+    private func makeKeyPattern(for number: Int) -> KeyPattern? {
         try? KeyPattern((self.clients.plan.table.hasSortKey ? "r" : "p") + "=k\(number)")
     }
 
     /// The batches that a node has duplicated, or the changes that wait there under a pause.
-    private func effectCount(of fault: TargetedFault, at faultIndex: Int, on machine: Machine) -> UInt64 {
-        let waiting: [WaitingChange]
+    private func countFaultHits(of fault: TargetedFault, at faultIndex: Int, on machine: SimulatedMachine) -> UInt64 {
+        let waiting: [UndeliveredChange]
         switch fault {
         case .request:
             let rules = machine.process?.loop.node.duplicateRules ?? []
@@ -125,40 +125,40 @@ final class TargetedFaultInjector {
 
     // MARK: Deliveries
 
-    private func pendingChanges(on machine: Machine, to destination: String?) -> [WaitingChange] {
+    private func pendingChanges(on machine: SimulatedMachine, to destination: String?) -> [UndeliveredChange] {
         let filter = ChangeFilter(table: WorkloadRequestBuilder.table, destination: destination)
         let list = try? machine.process?.loop.node
             .reporter.pendingChanges(filter, limit: Self.listedMax, now: self.world.uptime)
         return list?.changes ?? []
     }
 
-    private func deliver(
+    private func deliverPausedChanges(
         _ choice: TargetedFault.DeliveryChoice,
         from source: Int?,
         to destination: String?,
         as faultIndex: Int
     ) {
-        let lists = self.machines(in: source).filter { !$0.isPaused }
+        let lists = self.liveMachines(in: source).filter { !$0.isPaused }
             .map { (machine: $0, changes: self.pendingChanges(on: $0, to: destination)) }
             .filter { !$0.changes.isEmpty }
-        func send(_ selection: DeliverySelection, to machine: Machine) {
+        func requestDelivery(_ selection: PausedChangeSelection, to machine: SimulatedMachine) {
             self.world.enqueue(.deliver(UInt64(faultIndex), selection), to: machine)
         }
         switch choice {
         case .all:
             let filter = ChangeFilter(table: WorkloadRequestBuilder.table, destination: destination)
-            for list in lists { send(.all(filter), to: list.machine) }
+            for list in lists { requestDelivery(.all(filter), to: list.machine) }
         case .next:
             guard let oldest = lists.min(by: { $0.changes[0].timestamp < $1.changes[0].timestamp }) else {
                 return
             }
-            send(.ids([oldest.changes[0].id]), to: oldest.machine)
+            requestDelivery(.ids([oldest.changes[0].id]), to: oldest.machine)
         case .random(let seed):
             var random = SplitMix64(seed: seed)
             for (machine, changes) in lists {
                 // One at a time, because a node rejects an order that DynamoDB does not allow.
-                for _ in 0...random.below(Self.deliveredMax) where machine.isAlive {
-                    send(.ids([random.one(of: changes).id]), to: machine)
+                for _ in 0...random.next(below: Self.deliveredMax) where machine.isAlive {
+                    requestDelivery(.ids([random.pick(from: changes).id]), to: machine)
                 }
             }
         }

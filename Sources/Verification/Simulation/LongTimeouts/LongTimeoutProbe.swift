@@ -6,7 +6,7 @@ public import Primitives
 /// It only chooses the next request, in DynamoDB's JSON. A simulated or a real cluster sends the
 /// request, so both are measured alike.
 public struct LongTimeoutProbe: Sendable {
-    public enum Rule: String, CaseIterable, Sendable {
+    public enum TimeoutKind: String, CaseIterable, Sendable {
         /// From a replica's denial, as DescribeTable dates it, until other regions drop the
         /// replica.
         case replica
@@ -50,19 +50,19 @@ public struct LongTimeoutProbe: Sendable {
 
     public let table: String
     public let region: String
-    private let rule: Rule
+    private let rule: TimeoutKind
     /// Another region.
     private let other: String
     private let time: TimeScale
     private var stages: [Stage]
     private var begunAt: WallTime?
-    private var causeAt = WallTime(nanoseconds: 0)
+    private var timeoutStartedAt = WallTime(nanoseconds: 0)
     private var stream = JSONValue.null
     private var iterator = JSONValue.null
 
-    /// Creates a probe, which creates its own table except for ``Rule/replica``.
+    /// Creates a probe, which creates its own table except for ``TimeoutKind/replica``.
     public init(
-        _ rule: Rule,
+        _ rule: TimeoutKind,
         table: String,
         in region: String,
         of regions: [String],
@@ -84,7 +84,7 @@ public struct LongTimeoutProbe: Sendable {
     }
 
     /// Returns the next action, given the response to the previous one, or null at first.
-    public mutating func next(after response: JSONValue, now: WallTime) -> Action {
+    public mutating func nextAction(after response: JSONValue, now: WallTime) -> Action {
         let begunAt = self.begunAt ?? now
         self.begunAt = begunAt
         guard self.stages[0] == .effect else {
@@ -98,9 +98,9 @@ public struct LongTimeoutProbe: Sendable {
             }
             return self.nextRequest(now: now)
         }
-        let passed = now.nanoseconds - min(now.nanoseconds, self.causeAt.nanoseconds)
-        if self.showsEffect(response) { return .end(.tookEffect(after: passed)) }
-        if self.replica(in: response)?["ReplicaStatus"] == "ACTIVE" {
+        let passed = now.nanoseconds - min(now.nanoseconds, self.timeoutStartedAt.nanoseconds)
+        if self.showsTimeoutElapsed(response) { return .end(.tookEffect(after: passed)) }
+        if self.findReplica(in: response)?["ReplicaStatus"] == "ACTIVE" {
             return .end(.notYet(after: passed, why: "the permission was restored in time"))
         }
         guard passed < self.timeout else {
@@ -111,14 +111,14 @@ public struct LongTimeoutProbe: Sendable {
 
     /// The time after which the probe gives up, which is well beyond the long timeout.
     private var timeout: Nanoseconds {
-        let rule: LongTimeout =
+        let rule: ScalableTimeout =
             switch self.rule {
             case .replica: .strongDenial
             case .tombstone: .tombstoneAge
             case .stream: .streamRetention
             case .expiry: .expiry
             }
-        return 2 * self.time.span(of: rule) + .seconds(10)
+        return 2 * self.time.scaledDuration(of: rule) + .seconds(10)
     }
 
     // MARK: Requests
@@ -127,9 +127,9 @@ public struct LongTimeoutProbe: Sendable {
         let key: JSONValue = ["pk": ["S": "watched"]]
         switch (self.stages[0], self.rule) {
         case (.create, _):
-            return self.tableRequest(
+            return self.makeTableRequest(
                 "CreateTable",
-                [
+                body: [
                     "BillingMode": "PAY_PER_REQUEST",
                     "KeySchema": [["AttributeName": "pk", "KeyType": "HASH"]],
                     "AttributeDefinitions": [["AttributeName": "pk", "AttributeType": "S"]],
@@ -140,48 +140,48 @@ public struct LongTimeoutProbe: Sendable {
             )
         case (.replicate, _):
             let update: JSONValue = ["Create": ["RegionName": .string(self.other)]]
-            return self.tableRequest("UpdateTable", ["ReplicaUpdates": [update]])
-        case (.active, _): return self.tableRequest("DescribeTable", [:])
+            return self.makeTableRequest("UpdateTable", body: ["ReplicaUpdates": [update]])
+        case (.active, _): return self.makeTableRequest("DescribeTable", body: [:])
         case (.enableTTL, _):
             let expiry: JSONValue = ["Enabled": true, "AttributeName": "expires"]
-            return self.tableRequest("UpdateTimeToLive", ["TimeToLiveSpecification": expiry])
+            return self.makeTableRequest("UpdateTimeToLive", body: ["TimeToLiveSpecification": expiry])
         case (.put, _):
             // Items expire by whole seconds, and this one shall be there for a while.
             let second = now.nanoseconds / .seconds(1) + 2
-            self.causeAt = self.rule == .expiry ? WallTime(nanoseconds: .seconds(second)) : now
+            self.timeoutStartedAt = self.rule == .expiry ? WallTime(nanoseconds: .seconds(second)) : now
             var item = key
             item["expires"] = ["N": .string("\(second)")]
-            return self.tableRequest("PutItem", ["Item": item])
+            return self.makeTableRequest("PutItem", body: ["Item": item])
         case (.delete, _):
-            self.causeAt = now
-            return self.tableRequest("DeleteItem", ["Key": key])
+            self.timeoutStartedAt = now
+            return self.makeTableRequest("DeleteItem", body: ["Key": key])
         case (.awaitTombstone, _), (.effect, .tombstone): return .countTombstones
         case (.denied, _), (.effect, .replica):
-            return self.tableRequest("DescribeTable", [:], in: self.other)
-        case (.shards, _): return self.streamRequest("DescribeStream", ["StreamArn": self.stream])
+            return self.makeTableRequest("DescribeTable", body: [:], in: self.other)
+        case (.shards, _): return self.makeStreamRequest("DescribeStream", body: ["StreamArn": self.stream])
         case (.search(let shards, nil), _):
-            return self.streamRequest(
+            return self.makeStreamRequest(
                 "GetShardIterator",
-                [
+                body: [
                     "StreamArn": self.stream, "ShardId": shards[0],
                     "ShardIteratorType": "TRIM_HORIZON",
                 ]
             )
         case (.search(_, let iterator?), _):
-            return self.streamRequest("GetRecords", ["ShardIterator": iterator])
+            return self.makeStreamRequest("GetRecords", body: ["ShardIterator": iterator])
         case (.effect, .stream):
-            return self.streamRequest("GetRecords", ["ShardIterator": self.iterator])
-        case (.effect, .expiry): return self.tableRequest("GetItem", ["Key": key, "ConsistentRead": true])
+            return self.makeStreamRequest("GetRecords", body: ["ShardIterator": self.iterator])
+        case (.effect, .expiry): return self.makeTableRequest("GetItem", body: ["Key": key, "ConsistentRead": true])
         }
     }
 
-    private func tableRequest(_ operation: String, _ body: JSONValue, in region: String? = nil) -> Action {
+    private func makeTableRequest(_ operation: String, body: JSONValue, in region: String? = nil) -> Action {
         var body = body
         body["TableName"] = .string(self.table)
         return .request(target: "DynamoDB_20120810." + operation, body, region: region ?? self.region)
     }
 
-    private func streamRequest(_ operation: String, _ body: JSONValue) -> Action {
+    private func makeStreamRequest(_ operation: String, body: JSONValue) -> Action {
         .request(target: "DynamoDBStreams_20120810." + operation, body, region: self.region)
     }
 
@@ -196,40 +196,40 @@ public struct LongTimeoutProbe: Sendable {
             self.stream = response["Table"]?["LatestStreamArn"] ?? .null
         case .awaitTombstone: guard response.int != 0 else { return }
         case .denied:
-            let since = self.replica(in: response)?["ReplicaInaccessibleDateTime"]?.numberText
+            let since = self.findReplica(in: response)?["ReplicaInaccessibleDateTime"]?.numberText
             guard let parts = since?.split(separator: ".") else { return }
             let fraction = (String(parts.dropFirst().joined()) + "000000000").prefix(9)
             guard let nanoseconds = UInt64(parts[0] + fraction) else { return }
-            self.causeAt = WallTime(nanoseconds: nanoseconds)
+            self.timeoutStartedAt = WallTime(nanoseconds: nanoseconds)
         case .shards:
             let shards = response["StreamDescription"]?["Shards"]?.array ?? []
-            return self.search(shards.compactMap { $0["ShardId"] })
+            return self.beginShardSearch(shards.compactMap { $0["ShardId"] })
         case .search(let shards, nil):
             self.stages[0] = .search(shards, iterator: response["ShardIterator"])
             return
         case .search(let shards, let iterator?):
             guard response["Records"]?.array?.isEmpty == false else {
-                return self.search(Array(shards.dropFirst()))
+                return self.beginShardSearch(Array(shards.dropFirst()))
             }
             self.iterator = iterator
         }
         self.stages.removeFirst()
     }
 
-    private mutating func search(_ shards: [JSONValue]) {
+    private mutating func beginShardSearch(_ shards: [JSONValue]) {
         self.stages[0] = shards.isEmpty ? .shards : .search(shards, iterator: nil)
     }
 
-    private func showsEffect(_ response: JSONValue) -> Bool {
+    private func showsTimeoutElapsed(_ response: JSONValue) -> Bool {
         switch self.rule {
-        case .replica: response["Table"] != nil && self.replica(in: response) == nil
+        case .replica: response["Table"] != nil && self.findReplica(in: response) == nil
         case .tombstone: response.int == 0
         case .stream: response.errorName == "TrimmedDataAccessException"
         case .expiry: response == [:]
         }
     }
 
-    private func replica(in response: JSONValue) -> JSONValue? {
+    private func findReplica(in response: JSONValue) -> JSONValue? {
         response["Table"]?["Replicas"]?.array?.first { $0["RegionName"]?.string == self.region }
     }
 }

@@ -8,13 +8,13 @@ public import Primitives
 public struct PlannedTimeoutProbe: Equatable, Sendable {
     /// The time after clients start.
     var at: Nanoseconds
-    var rule: LongTimeoutProbe.Rule
+    var rule: LongTimeoutProbe.TimeoutKind
     /// The table, or nil for the clients' table.
     var table: String?
     /// The region's name, which unlike its rank survives shrinking.
     var region: String
 
-    public init(at: Nanoseconds, _ rule: LongTimeoutProbe.Rule, table: String?, in region: String) {
+    public init(at: Nanoseconds, _ rule: LongTimeoutProbe.TimeoutKind, table: String?, in region: String) {
         self.at = at
         self.rule = rule
         self.table = table
@@ -29,10 +29,10 @@ public struct PlannedTimeoutProbe: Equatable, Sendable {
     }
 
     init(json: JSONValue) throws(ScenarioError) {
-        guard let rule = json["rule"]?.string.flatMap(LongTimeoutProbe.Rule.init),
+        guard let rule = json["rule"]?.string.flatMap(LongTimeoutProbe.TimeoutKind.init),
             let region = json["region"]?.string
         else { throw ScenarioError("a watch needs \"rule\" and \"region\"") }
-        self.init(at: try json.number("at"), rule, table: json["table"]?.string, in: region)
+        self.init(at: try json.requireUInt64("at"), rule, table: json["table"]?.string, in: region)
     }
 }
 
@@ -45,7 +45,7 @@ final class SimulatedTimeoutProbe {
     private let regions: [String]
     private var probe: LongTimeoutProbe
 
-    init(_ plan: PlannedTimeoutProbe, _ clients: Clients, seed: UInt64) {
+    init(_ plan: PlannedTimeoutProbe, _ clients: SimulatedClients, seed: UInt64) {
         let world = clients.world
         self.requests = BackgroundClient(clients, seed: seed)
         self.at = plan.at
@@ -59,17 +59,17 @@ final class SimulatedTimeoutProbe {
         )
     }
 
-    func start() { self.requests.after(self.at) { [unowned self] in self.advance(after: .null) } }
+    func start() { self.requests.schedule(after: self.at) { [unowned self] in self.runNextAction(after: .null) } }
 
-    private func advance(after encoded: JSONValue) {
-        let move = self.probe.next(after: encoded, now: self.requests.now)
+    private func runNextAction(after encoded: JSONValue) {
+        let move = self.probe.nextAction(after: encoded, now: self.requests.now)
         switch move {
         case .end(let outcome): self.result = (outcome, self.requests.world.now)
         case .countTombstones:
-            self.requests.after(LongTimeoutProbe.pause) { [unowned self] in self.advance(after: self.tombstones)
+            self.requests.schedule(after: LongTimeoutProbe.pause) { [unowned self] in self.runNextAction(after: self.tombstones)
             }
         case .request(let target, let body, let region):
-            self.requests.after(LongTimeoutProbe.pause) { [unowned self] in self.send(target: target, body: body, region: region) }
+            self.requests.schedule(after: LongTimeoutProbe.pause) { [unowned self] in self.send(target: target, body: body, region: region) }
         }
     }
 
@@ -81,7 +81,7 @@ final class SimulatedTimeoutProbe {
             in: bytes
         )
         guard let operation, let rank = self.regions.firstIndex(of: region) else {
-            return self.advance(after: .null)
+            return self.runNextAction(after: .null)
         }
         self.requests.send(operation, in: rank) { [unowned self] result in
             let encoded: [UInt8] =
@@ -90,7 +90,7 @@ final class SimulatedTimeoutProbe {
                 case .failure(let error): ResponseEncoder.encode(error)
                 case nil: []
                 }
-            self.advance(after: (try? JSONValue(parsing: encoded)) ?? .null)
+            self.runNextAction(after: (try? JSONValue(parsing: encoded)) ?? .null)
         }
     }
 
@@ -101,7 +101,7 @@ final class SimulatedTimeoutProbe {
             world.machines(in: rank).allSatisfy(\.isAlive)
         else { return .null }
         let versions = world.machines(in: rank).flatMap {
-            world.versions(on: $0, of: self.probe.table)
+            world.storedVersions(on: $0, of: self.probe.table)
         }
         return .integer(versions.count(where: \.record.isTombstone))
     }

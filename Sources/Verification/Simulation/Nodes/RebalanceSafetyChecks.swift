@@ -14,7 +14,7 @@ struct RebalanceSafetyChecks {
         var group: PartitionID
     }
 
-    private struct Record {
+    private struct GroupObservations {
         /// The highest term seen, and its leader's configuration.
         var term = Term.zero
         var members = Configuration.none
@@ -23,20 +23,20 @@ struct RebalanceSafetyChecks {
         var erased: [ReplicaID] = []
     }
 
-    private struct Hosted {
+    private struct HostedReplicas {
         var names: [(id: PartitionID, replica: ReplicaID)] = []
         /// The catalog versions of the last two turns, because replicas follow a jump one turn
         /// later.
         var versions: (UInt64, UInt64) = (0, 0)
     }
 
-    private var records: [GroupKey: Record] = [:]
-    private var hosted: [Int: Hosted] = [:]
+    private var records: [GroupKey: GroupObservations] = [:]
+    private var hosted: [Int: HostedReplicas] = [:]
 
-    mutating func forget(_ machine: Machine) { self.hosted[machine.index] = nil }
+    mutating func forgetReplicas(on machine: SimulatedMachine) { self.hosted[machine.index] = nil }
 
     /// - Returns: A violation, if any.
-    mutating func checkTurn(of machine: Machine, in world: World) -> String? {
+    mutating func checkInvariants(on machine: SimulatedMachine, in world: SimulatedCluster) -> String? {
         guard let process = machine.process else { return nil }
         if let text = self.checkErasedReplicas(on: machine, process: process, world: world) { return text }
         for slot in process.loop.withNode({ $0.flushedSlots }) {
@@ -53,39 +53,39 @@ struct RebalanceSafetyChecks {
             {
                 text = self.checkMembership(view, members: members, key: key, world: world)
             }
-            if let text { return "\(world.name(machine.index)), group \(view.id.number): \(text)" }
+            if let text { return "\(world.nodeName(machine.index)), group \(view.id.number): \(text)" }
         }
         return nil
     }
 
     private mutating func checkErasedReplicas(
-        on machine: Machine,
-        process: Machine.Process,
-        world: World
+        on machine: SimulatedMachine,
+        process: SimulatedMachine.Process,
+        world: SimulatedCluster
     ) -> String? {
         let version = process.loop.withNode { $0.catalogVersion }
-        let before = self.hosted[machine.index] ?? Hosted()
+        let before = self.hosted[machine.index] ?? HostedReplicas()
         guard before.versions != (version, version) else { return nil }
         let names = process.loop.withNode { $0.reporter.groupViews }.map { (id: $0.id, replica: $0.replica) }
-        self.hosted[machine.index] = Hosted(names: names, versions: (before.versions.1, version))
+        self.hosted[machine.index] = HostedReplicas(names: names, versions: (before.versions.1, version))
         for name in before.names
         where !names.contains(where: { $0 == name }) && process.loop.node.reporter.isPlaced(name.id) {
             let key = GroupKey(region: machine.region, group: name.id)
-            self.records[key, default: Record()].erased.append(name.replica)
+            self.records[key, default: GroupObservations()].erased.append(name.replica)
             guard self.records[key]!.members.voters.contains(name.replica) else { continue }
-            return "\(world.name(machine.index)), group \(name.id.number): erased a voting "
+            return "\(world.nodeName(machine.index)), group \(name.id.number): erased a voting "
                 + "replica (in-sync replica count)"
         }
         return nil
     }
 
     private mutating func checkMembership(
-        _ view: GroupView,
+        _ view: RaftReplicaView,
         members: Configuration,
         key: GroupKey,
-        world: World
+        world: SimulatedCluster
     ) -> String? {
-        let before = self.records[key] ?? Record()
+        let before = self.records[key] ?? GroupObservations()
         guard view.term > before.term || view.term == before.term && members != before.members
         else { return nil }
         var record = before
@@ -108,7 +108,7 @@ struct RebalanceSafetyChecks {
             guard let held = Self.lastLogIndex(of: voter, in: view.id, world: world), held < needed else {
                 continue
             }
-            return "\(world.name(Int(voter.node.index))) votes with \(held.value) of "
+            return "\(world.nodeName(Int(voter.node.index))) votes with \(held.value) of "
                 + "\(needed.value) entries (in-sync replica count)"
         }
         let initialMembers = world.plan.regions[Int(key.region.rank)].nodes
@@ -122,7 +122,7 @@ struct RebalanceSafetyChecks {
     }
 
     /// Returns a replica's last log index, or nil if it cannot be inspected.
-    private static func lastLogIndex(of replica: ReplicaID, in id: PartitionID, world: World) -> LogIndex?
+    private static func lastLogIndex(of replica: ReplicaID, in id: PartitionID, world: SimulatedCluster) -> LogIndex?
     {
         let machine = world.machines[Int(replica.node.index)]
         guard machine.incarnation == replica.incarnation, let process = machine.process,

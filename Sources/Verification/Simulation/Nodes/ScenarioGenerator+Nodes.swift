@@ -4,7 +4,7 @@ import Primitives
 /// Generates membership changes, and faults timed to hit them.
 extension ScenarioGenerator {
     /// Adds node changes to one seed in four whose cluster and faults are random.
-    static func addNodeChanges(_ scenario: inout Scenario, _ given: Overrides) {
+    static func addNodeChanges(to scenario: inout Scenario, overrides given: Overrides) {
         var swarm = ScenarioGenerator(seed: scenario.seed ^ 0x41_4E67)
         let kinds: [FaultKind]
         switch given.faults {
@@ -19,21 +19,21 @@ extension ScenarioGenerator {
                 swarm.random.chance(1, outOf: 2)
             }
         }
-        let region = swarm.region(scenario.plan)
+        let region = swarm.randomRegion(in: scenario.plan)
         var members = scenario.plan.nodes(in: region)
         let gap = swarm.logUniform(.milliseconds(500), .seconds(15))
-        var at = swarm.random.below(min(gap, scenario.duration / 2 + 1))
+        var at = swarm.random.next(below: min(gap, scenario.duration / 2 + 1))
         for _ in 0..<Self.changesMax where at < scenario.duration {
             let change = swarm.randomNodeChange(in: &scenario.plan, region: region, members: members)
             // Sometimes the operator cancels a removal.
-            let isBrief = change.end == .drained && swarm.random.chance(1, outOf: 4)
+            let isBrief = change.removalMode == .drained && swarm.random.chance(1, outOf: 4)
             let lasts = isBrief ? swarm.logUniform(.milliseconds(100), .seconds(2)) : 0
             scenario.faults.append(PlannedFault(at: at, lasts: lasts, fault: .nodes(change)))
             members += change.adding
             scenario.faults += swarm.faultsDuringChange(at: at, change: change, members: members, kinds: kinds, region: region)
                 .filter { $0.at < scenario.duration }
             members.removeAll(where: change.removing.contains)
-            at += 1 + swarm.random.below(2 * gap)
+            at += 1 + swarm.random.next(below: 2 * gap)
         }
     }
 
@@ -45,9 +45,9 @@ extension ScenarioGenerator {
         in plan: inout ClusterPlan,
         region: Int,
         members: [Int]
-    ) -> NodeChange {
+    ) -> NodeMembershipChange {
         let layout = plan.layout
-        func spare(for node: Int, _ random: inout SplitMix64) -> ClusterPlan.Spare {
+        func makeSpareNode(for node: Int, _ random: inout SplitMix64) -> ClusterPlan.SpareNode {
             let member = layout.members[node]
             let ringName = random.chance(1, outOf: 2) ? member.ringName : nil
             return .init(region: region, zone: member.zone, ringName: ringName)
@@ -58,30 +58,30 @@ extension ScenarioGenerator {
             return NodeRemovalRejection(from: ring, to: others, replicationFactor: plan.replicationFactor)
                 == nil
         }
-        let end = self.one(of: [NodeChange.RemovalMode.drained, .drained, .drained, .dead, .gone])
-        switch self.random.below(8) {
+        let end = self.randomElement(of: [NodeMembershipChange.RemovalMode.drained, .drained, .drained, .dead, .gone])
+        switch self.random.next(below: 8) {
         case 0...2 where !removable.isEmpty:
             // Prefer removing the newest node, so that partitions move back to their old nodes.
-            let node = self.random.chance(1, outOf: 2) ? removable.last! : self.one(of: removable)
-            return NodeChange(removing: [node], end: end)
+            let node = self.random.chance(1, outOf: 2) ? removable.last! : self.randomElement(of: removable)
+            return NodeMembershipChange(removing: [node], removalMode: end)
         case 0...4 where members.count < Self.membersMax:
-            let count = min(self.one(of: [1, 1, 2, 3]), Self.membersMax - members.count)
-            let zones = (0..<count).map { _ in self.one(of: ["a", "b", "c", "a", "b", "c", "d"]) }
-            return NodeChange(adding: zones.map { plan.add(.init(region: region, zone: $0)) })
+            let count = min(self.randomElement(of: [1, 1, 2, 3]), Self.membersMax - members.count)
+            let zones = (0..<count).map { _ in self.randomElement(of: ["a", "b", "c", "a", "b", "c", "d"]) }
+            return NodeMembershipChange(adding: zones.map { plan.addSpareNode(.init(region: region, zone: $0)) })
         case 7 where members.count <= 3:
-            let adding = members.map { plan.add(spare(for: $0, &self.random)) }
-            return NodeChange(adding: adding, removing: members)
+            let adding = members.map { plan.addSpareNode(makeSpareNode(for: $0, &self.random)) }
+            return NodeMembershipChange(adding: adding, removing: members)
         default:
-            let node = self.one(of: members)
-            let adding = plan.add(spare(for: node, &self.random))
-            return NodeChange(adding: [adding], removing: [node], end: end)
+            let node = self.randomElement(of: members)
+            let adding = plan.addSpareNode(makeSpareNode(for: node, &self.random))
+            return NodeMembershipChange(adding: [adding], removing: [node], removalMode: end)
         }
     }
 
     /// Returns faults just after a change, since randomly timed ones would rarely hit a short move.
     private mutating func faultsDuringChange(
         at: Nanoseconds,
-        change: NodeChange,
+        change: NodeMembershipChange,
         members: [Int],
         kinds: [FaultKind],
         region: Int
@@ -89,9 +89,9 @@ extension ScenarioGenerator {
         var planned: [PlannedFault] = []
         for kind in kinds where self.random.chance(1, outOf: 2) {
             let isAimed = self.random.chance(1, outOf: 2)
-            let node = self.one(of: isAimed ? change.adding + change.removing : members)
+            let node = self.randomElement(of: isAimed ? change.adding + change.removing : members)
             // The first leads the catalog, unless something has happened to it.
-            let other = self.one(of: [members[0], self.one(of: members)])
+            let other = self.randomElement(of: [members[0], self.randomElement(of: members)])
             let fault: Fault
             switch kind {
             case .crash: fault = .crash(node: node)
@@ -105,7 +105,7 @@ extension ScenarioGenerator {
             }
             // Some faults outlast the timeout for a new node.
             let lasts = self.logUniform(.milliseconds(200), .seconds(12))
-            let delay = self.random.below(self.one(of: [.milliseconds(100), .milliseconds(1_200)]))
+            let delay = self.random.next(below: self.randomElement(of: [.milliseconds(100), .milliseconds(1_200)]))
             planned.append(PlannedFault(at: at + delay, lasts: lasts, fault: fault))
         }
         return planned

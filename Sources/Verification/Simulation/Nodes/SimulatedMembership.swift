@@ -10,10 +10,10 @@ final class SimulatedMembership {
     /// The current layout, without spares that were never added.
     @exclusivity(unchecked) private(set) var layout: ClusterLayout
     /// A cache of the listed machines by region, cleared when a member's state changes.
-    @exclusivity(unchecked) private var listed: [[Machine]] = []
+    @exclusivity(unchecked) private var listed: [[SimulatedMachine]] = []
     /// For each node, the layout version that its process has, and the one that last changed its
     /// state.
-    private var known: [UInt64]
+    private var knownLayoutVersions: [UInt64]
     private var changedAt: [UInt64]
     private var addedAt: [Int: UInt64] = [:]
     /// The groups of each region when it was changed last.
@@ -21,14 +21,14 @@ final class SimulatedMembership {
     /// The nodes that are permanently stopped.
     private var dead: Set<Int> = []
     private var random: SplitMix64
-    private unowned let world: World
+    private unowned let world: SimulatedCluster
 
-    init(_ world: World, seed: UInt64) {
+    init(_ world: SimulatedCluster, seed: UInt64) {
         self.world = world
         self.layout = world.layout
         self.layout.members.removeLast(world.plan.spares.count)
-        self.known = world.layout.members.map { _ in 0 }
-        self.changedAt = self.known
+        self.knownLayoutVersions = world.layout.members.map { _ in 0 }
+        self.changedAt = self.knownLayoutVersions
         self.random = SplitMix64(seed: seed ^ 0xCE45_05)
     }
 
@@ -37,13 +37,13 @@ final class SimulatedMembership {
     }
 
     /// Whether the node was added and has not been removed.
-    func isListed(_ node: Int) -> Bool { (self.memberState(of: node) ?? .gone) != .gone }
+    func isMember(_ node: Int) -> Bool { (self.memberState(of: node) ?? .gone) != .gone }
 
     /// Returns the listed machines of a region.
-    func machines(in region: Int) -> [Machine] {
+    func machines(in region: Int) -> [SimulatedMachine] {
         if self.listed.isEmpty {
             self.listed = self.world.plan.regions.map { _ in [] }
-            for machine in self.world.machines where self.isListed(machine.index) {
+            for machine in self.world.machines where self.isMember(machine.index) {
                 self.listed[Int(machine.region.rank)].append(machine)
             }
         }
@@ -56,21 +56,21 @@ final class SimulatedMembership {
     func isDead(_ node: Int) -> Bool { self.dead.contains(node) }
 
     /// Whether a node's layout includes another node, since hosts reject unknown peers.
-    func knows(_ node: Int, of other: Int) -> Bool {
+    func isNode(_ node: Int, awareOf other: Int) -> Bool {
         self.world.layout.members[other].isInitialMember
-            || self.known[node] >= self.addedAt[other, default: .max]
+            || self.knownLayoutVersions[node] >= self.addedAt[other, default: .max]
     }
 
     /// The layout for a process that starts.
     func layoutAtStart(of node: Int) -> ClusterLayout {
-        self.known[node] = self.layout.version
+        self.knownLayoutVersions[node] = self.layout.version
         return self.layout
     }
 
     // MARK: Changes
 
     /// Whether an operator would make the change now, counting the disks in `lost` as gone.
-    func allows(_ change: NodeChange, lost: [Int]) -> Bool {
+    func isChangeSafe(_ change: NodeMembershipChange, lostDisks: [Int]) -> Bool {
         guard let first = (change.adding + change.removing).first,
             change.adding.allSatisfy({ self.memberState(of: $0) == nil }),
             change.removing.allSatisfy({ self.memberState(of: $0) == .member })
@@ -84,13 +84,13 @@ final class SimulatedMembership {
         guard NodeRemovalRejection(from: before, to: after, replicationFactor: copies) == nil else {
             return false
         }
-        guard change.end != .drained, !change.removing.isEmpty else { return true }
+        guard change.removalMode != .drained, !change.removing.isEmpty else { return true }
         // Safety cannot be determined for a partition whose only copy is on a node that is down.
         return (copies > 1 || change.removing.allSatisfy { self.world.machines[$0].isAlive })
-            && self.world.survives(losing: change.removing + lost, in: region)
+            && self.world.keepsQuorum(losing: change.removing + lostDisks, in: region)
     }
 
-    func begin(_ change: NodeChange) {
+    func beginChange(_ change: NodeMembershipChange) {
         self.layout.version += 1
         for node in change.adding.sorted() {
             // Node ids are positions, so skipped spares are marked as gone.
@@ -102,15 +102,15 @@ final class SimulatedMembership {
             self.addedAt[node] = self.layout.version
         }
         for node in change.removing {
-            self.setState(of: node, to: change.end == .gone ? .gone : .leaving)
-            if change.end != .drained { self.stopPermanently(node) }
+            self.setState(of: node, to: change.removalMode == .gone ? .gone : .leaving)
+            if change.removalMode != .drained { self.stopPermanently(node) }
         }
         self.distributeLayout(skippingOneIn: 3)
-        for node in change.adding { self.world.startSpare(self.world.machines[node]) }
+        for node in change.adding { self.world.startSpareNode(self.world.machines[node]) }
     }
 
     /// Cancels the removal of those nodes that are still alive.
-    func cancel(_ change: NodeChange) {
+    func cancelRemoval(_ change: NodeMembershipChange) {
         let nodes = change.removing.filter { self.isLeaving($0) && !self.isDead($0) }
         guard !nodes.isEmpty else { return }
         self.layout.version += 1
@@ -122,7 +122,7 @@ final class SimulatedMembership {
     func reconcile() {
         guard self.layout.version > 0 else { return }
         for node in self.layout.members.indices where self.isLeaving(node) && self.isDrained(node) {
-            if let text = self.world.strayRecordsViolation(on: self.world.machines[node]) {
+            if let text = self.world.findOrphanedRecords(on: self.world.machines[node]) {
                 self.world.rejections.append(text)
             }
             self.stopPermanently(node)
@@ -151,22 +151,22 @@ final class SimulatedMembership {
         self.listed = []
         self.changedAt[node] = self.layout.version
         let region = self.world.regionOfNode[node]
-        self.groupsAtChange[region] = self.world.groups(in: region)
+        self.groupsAtChange[region] = self.world.raftGroups(in: region)
     }
 
     private func stopPermanently(_ node: Int) {
         guard self.dead.insert(node).inserted else { return }
         let machine = self.world.machines[node]
         machine.downReasons += 1
-        self.world.kill(machine)
+        self.world.killProcess(on: machine)
     }
 
     /// Sends the latest layout to running processes, randomly skipping some.
     private func distributeLayout(skippingOneIn oneOf: UInt64) {
         for machine in self.world.machines
-        where machine.isAlive && self.known[machine.index] < self.layout.version {
+        where machine.isAlive && self.knownLayoutVersions[machine.index] < self.layout.version {
             guard !self.random.chance(1, outOf: oneOf) else { continue }
-            self.known[machine.index] = self.layout.version
+            self.knownLayoutVersions[machine.index] = self.layout.version
             self.world.enqueue(.layout(self.layout), to: machine)
         }
     }

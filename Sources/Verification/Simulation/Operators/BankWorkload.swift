@@ -15,7 +15,7 @@ final class BankWorkload {
     /// Attempt numbers above this replay a transfer that is known to have succeeded.
     private static let replayAttemptBase = 100
 
-    private enum Names {
+    private enum AttributeNames {
         static let account = Array("a".utf8)
         static let balance = Array("b".utf8)
         static let transfers = Array("n".utf8)
@@ -23,29 +23,29 @@ final class BankWorkload {
     }
 
     /// The bounds on the number of operations that took effect.
-    private struct Tally {
+    private struct OutcomeCounts {
         var done = 0
         /// The number of operations with unknown outcomes.
         var open = 0
 
-        func allows(_ count: Int) -> Bool { (self.done...self.done + self.open).contains(count) }
+        func isPossibleCount(_ count: Int) -> Bool { (self.done...self.done + self.open).contains(count) }
     }
 
     /// The totals over all accounts.
-    private struct Sum {
+    private struct AccountTotals {
         var balance = 0
         var transfers = 0
         var increments = 0
     }
 
-    private let world: World
-    private let clients: Clients
-    private let plan: BankPlan
-    private var tellers: [TellerStepGenerator]
+    private let world: SimulatedCluster
+    private let clients: SimulatedClients
+    private let plan: BankWorkloadPlan
+    private var tellers: [BankActionGenerator]
     private var isStopped = false
     private var tokens = 0
-    private var transfers = Tally()
-    private var increments = Tally()
+    private var transfers = OutcomeCounts()
+    private var increments = OutcomeCounts()
     /// The number of transfers and increments that await a response.
     private var waiting = 0
     /// The item that the latest audit saw in each account slot.
@@ -58,11 +58,11 @@ final class BankWorkload {
     /// Transfers that are known to have happened.
     var transferCount: Int { self.transfers.done }
 
-    init(_ plan: BankPlan, _ clients: Clients) {
+    init(_ plan: BankWorkloadPlan, _ clients: SimulatedClients) {
         self.world = clients.world
         self.clients = clients
         self.plan = plan
-        self.tellers = (0..<plan.tellers).map { TellerStepGenerator(plan, number: $0) }
+        self.tellers = (0..<plan.tellers).map { BankActionGenerator(plan, number: $0) }
         self.seen = (0..<2 * plan.slots).map { _ in nil }
         for slot in stride(from: 0, to: 2 * plan.slots, by: 2) {
             self.seen[slot] = self.initialAccount(slot)
@@ -73,36 +73,36 @@ final class BankWorkload {
 
     /// The requests that create the tables; `deposits` then opens every second account.
     var setup: [DynamoAPI.Operation] {
-        let schema = KeySchema(partitionKey: KeyAttribute(name: Names.account, type: .string))
+        let schema = KeySchema(partitionKey: KeyAttribute(name: AttributeNames.account, type: .string))
         return Self.tables.map { .table(.create(.init(onDemand: $0, schema: schema))) }
     }
 
     var deposits: [DynamoAPI.Operation] {
         stride(from: 0, to: 2 * self.plan.slots, by: 2).map { slot in
-            .write(ItemWrite(table: self.table(slot), action: .put(self.initialAccount(slot))))
+            .write(ItemWrite(table: self.tableName(ofAccount: slot), action: .put(self.initialAccount(slot))))
         }
     }
 
     private func initialAccount(_ slot: Int) -> Item {
         Item(
             AttributeMap([
-                (Names.account, self.name(slot)), (Names.balance, Self.number(Self.openingBalance)),
-                (Names.transfers, Self.number(0)), (Names.increments, Self.number(0)),
+                (AttributeNames.account, self.accountID(slot)), (AttributeNames.balance, Self.makeNumberValue(Self.openingBalance)),
+                (AttributeNames.transfers, Self.makeNumberValue(0)), (AttributeNames.increments, Self.makeNumberValue(0)),
             ])
         )
     }
 
     private var total: Int { self.plan.slots * Self.openingBalance }
 
-    private func table(_ slot: Int) -> String { Self.tables[slot / self.plan.slots] }
+    private func tableName(ofAccount slot: Int) -> String { Self.tables[slot / self.plan.slots] }
 
-    private func name(_ slot: Int) -> AttributeValue { .string(Array("a\(slot)".utf8)) }
+    private func accountID(_ slot: Int) -> AttributeValue { .string(Array("a\(slot)".utf8)) }
 
-    private func key(_ slot: Int) -> Item { Item(AttributeMap([(Names.account, self.name(slot))])) }
+    private func accountKey(_ slot: Int) -> Item { Item(AttributeMap([(AttributeNames.account, self.accountID(slot))])) }
 
-    private static func number(_ value: Int) -> AttributeValue { .number(DecimalNumber(value)) }
+    private static func makeNumberValue(_ value: Int) -> AttributeValue { .number(DecimalNumber(value)) }
 
-    private static func number(_ name: [UInt8], of item: Item?) -> Int {
+    private static func readInteger(_ name: [UInt8], of item: Item?) -> Int {
         guard case .number(let number)? = item?[name]?.unpacked() else { return 0 }
         return number.int ?? 0
     }
@@ -114,7 +114,7 @@ final class BankWorkload {
     func stop() { self.isStopped = true }
 
     private func scheduleNextStep(_ number: Int) {
-        self.world.after(self.tellers[number].nextInterval()) { [unowned self] in self.runStep(number) }
+        self.world.schedule(after: self.tellers[number].nextInterval()) { [unowned self] in self.runStep(number) }
     }
 
     /// Runs a teller's next step, and schedules another after the response.
@@ -128,11 +128,11 @@ final class BankWorkload {
             self.tokens += 1
             self.waiting += 1
             self.transfers.open += 1
-            let changes = [self.balanceUpdate(from, by: -amount), self.balanceUpdate(to, by: amount)]
-            self.sendTransfer(self.request(changes), teller: number, attempt: 1)
+            let changes = [self.makeBalanceUpdate(from, by: -amount), self.makeBalanceUpdate(to, by: amount)]
+            self.sendTransfer(self.makeTransaction(changes), teller: number, attempt: 1)
         case .move(let from, let to):
-            guard let request = self.moveAccountRequest(from: from, to: to) else { return self.scheduleNextStep(number) }
-            self.send(.transactWriteItems(request), teller: number) { [unowned self] _ in
+            guard let request = self.makeMoveAccountRequest(from: from, to: to) else { return self.scheduleNextStep(number) }
+            self.sendRequest(.transactWriteItems(request), teller: number) { [unowned self] _ in
                 self.scheduleNextStep(number)
             }
         case .increment(let slot): self.sendIncrement(account: slot, teller: number)
@@ -140,9 +140,9 @@ final class BankWorkload {
         case .releaseLock(let isInFirst):
             let table = Self.tables[isInFirst ? 0 : 1]
             let request = ItemWrite(table: table, action: .delete(key: Self.lockItem))
-            self.send(.write(request), teller: number) { [unowned self] _ in self.scheduleNextStep(number) }
+            self.sendRequest(.write(request), teller: number) { [unowned self] _ in self.scheduleNextStep(number) }
         case .audit:
-            self.send(self.audit, teller: number) { [unowned self] reply in
+            self.sendRequest(self.audit, teller: number) { [unowned self] reply in
                 self.checkAudit(reply)
                 self.scheduleNextStep(number)
             }
@@ -155,26 +155,26 @@ final class BankWorkload {
         return slots.map { (slot + $0) % slots.count }.first { self.seen[$0] != nil } ?? slot
     }
 
-    private func send(
+    private func sendRequest(
         _ operation: DynamoAPI.Operation,
         teller number: Int,
         _ done: @escaping (OperationOutcome) -> Void
     ) {
         let machines = self.world.machines(in: self.plan.region)
-        let machine = machines[self.tellers[number].number(below: machines.count)]
+        let machine = machines[self.tellers[number].randomNumber(below: machines.count)]
         self.clients.sendAdminRequest(operation, at: machine, done)
     }
 
     /// Retries a transfer with the same idempotency token until its outcome is known.
     private func sendTransfer(_ request: TransactWriteItemsRequest, teller number: Int, attempt: Int) {
-        self.send(.transactWriteItems(request), teller: number) { [unowned self] reply in
+        self.sendRequest(.transactWriteItems(request), teller: number) { [unowned self] reply in
             switch reply {
             case .success where attempt > Self.replayAttemptBase: break
             case .success:
                 self.transfers.open -= 1
                 self.transfers.done += 1
                 // Sometimes act as if the response was lost.
-                if self.tellers[number].number(below: 4) == 0 {
+                if self.tellers[number].randomNumber(below: 4) == 0 {
                     return self.retryTransferLater(request, teller: number, attempt: Self.replayAttemptBase + 1)
                 }
             case .failure(let error) where attempt > Self.replayAttemptBase:
@@ -197,21 +197,21 @@ final class BankWorkload {
 
     private func retryTransferLater(_ request: TransactWriteItemsRequest, teller number: Int, attempt: Int) {
         let pause = Nanoseconds(min(10, 1 + attempt % Self.replayAttemptBase)) * .milliseconds(50)
-        self.world.after(pause) { [unowned self] in
+        self.world.schedule(after: pause) { [unowned self] in
             self.sendTransfer(request, teller: number, attempt: attempt)
         }
     }
 
     private func sendIncrement(account slot: Int, teller number: Int) {
         var request = ItemWrite(
-            table: self.table(slot),
-            action: .update(key: self.key(slot), Array("ADD g :one".utf8)),
+            table: self.tableName(ofAccount: slot),
+            action: .update(key: self.accountKey(slot), Array("ADD g :one".utf8)),
             condition: Array("attribute_exists(a)".utf8)
         )
         request.options.bindings.values = [ValueBinding(":one", 1)]
         self.waiting += 1
         self.increments.open += 1
-        self.send(.write(request), teller: number) { [unowned self] reply in
+        self.sendRequest(.write(request), teller: number) { [unowned self] reply in
             switch reply {
             case .success:
                 self.increments.open -= 1
@@ -226,59 +226,59 @@ final class BankWorkload {
 
     // MARK: Requests
 
-    private func request(_ actions: [ItemWrite]) -> TransactWriteItemsRequest {
+    private func makeTransaction(_ actions: [ItemWrite]) -> TransactWriteItemsRequest {
         TransactWriteItemsRequest(actions: actions, token: Array("t\(self.tokens)".utf8))
     }
 
-    private func balanceUpdate(_ slot: Int, by amount: Int) -> ItemWrite {
+    private func makeBalanceUpdate(_ slot: Int, by amount: Int) -> ItemWrite {
         var action = ItemWrite(
-            table: self.table(slot),
-            action: .update(key: self.key(slot), Array("ADD b :amount, n :one".utf8)),
+            table: self.tableName(ofAccount: slot),
+            action: .update(key: self.accountKey(slot), Array("ADD b :amount, n :one".utf8)),
             condition: Array((amount < 0 ? "b >= :need" : "attribute_exists(a)").utf8)
         )
-        var values = [ValueBinding(":amount", Self.number(amount)), ValueBinding(":one", 1)]
-        if amount < 0 { values.append(ValueBinding(":need", Self.number(-amount))) }
+        var values = [ValueBinding(":amount", Self.makeNumberValue(amount)), ValueBinding(":one", 1)]
+        if amount < 0 { values.append(ValueBinding(":need", Self.makeNumberValue(-amount))) }
         action.options.bindings.values = values
         return action
     }
 
     /// Moves an account to an empty slot, on condition that it is unchanged since the latest audit.
-    private func moveAccountRequest(from: Int, to: Int) -> TransactWriteItemsRequest? {
+    private func makeMoveAccountRequest(from: Int, to: Int) -> TransactWriteItemsRequest? {
         guard let item = self.seen[from], self.seen[to] == nil else { return nil }
         var close = ItemWrite(
-            table: self.table(from),
-            action: .delete(key: self.key(from)),
+            table: self.tableName(ofAccount: from),
+            action: .delete(key: self.accountKey(from)),
             condition: Array("b = :b AND n = :n AND g = :g".utf8)
         )
-        close.options.bindings.values = [Names.balance, Names.transfers, Names.increments].map {
-            .init(placeholder: [0x3A] + $0, value: Self.number(Self.number($0, of: item)))
+        close.options.bindings.values = [AttributeNames.balance, AttributeNames.transfers, AttributeNames.increments].map {
+            .init(placeholder: [0x3A] + $0, value: Self.makeNumberValue(Self.readInteger($0, of: item)))
         }
         let open = ItemWrite(
-            table: self.table(to),
-            action: .put(item.setting(Names.account, self.name(to))),
+            table: self.tableName(ofAccount: to),
+            action: .put(item.settingAttribute(AttributeNames.account, to: self.accountID(to))),
             condition: Array("attribute_not_exists(a)".utf8)
         )
         self.tokens += 1
-        return self.request([close, open])
+        return self.makeTransaction([close, open])
     }
 
-    private static let lockItem = Item(AttributeMap([(Names.account, .string(Array("vault".utf8)))]))
+    private static let lockItem = Item(AttributeMap([(AttributeNames.account, .string(Array("vault".utf8)))]))
 
     /// Tries to put the lock item into both tables at once, of which at most one may succeed.
     private func raceForLock(teller number: Int) {
         var waiting = Self.tables.count
         for table in Self.tables.indices {
-            self.send(.transactWriteItems(self.acquireLockRequest(table: table)), teller: number) { [unowned self] _ in
+            self.sendRequest(.transactWriteItems(self.makeLockRequest(table: table)), teller: number) { [unowned self] _ in
                 waiting -= 1
                 if waiting == 0 { self.scheduleNextStep(number) }
             }
         }
     }
 
-    private func acquireLockRequest(table: Int) -> TransactWriteItemsRequest {
+    private func makeLockRequest(table: Int) -> TransactWriteItemsRequest {
         let isAbsent = Array("attribute_not_exists(a)".utf8)
         self.tokens += 1
-        return self.request([
+        return self.makeTransaction([
             ItemWrite(table: Self.tables[table], action: .put(Self.lockItem)),
             ItemWrite(
                 table: Self.tables[1 - table],
@@ -290,7 +290,7 @@ final class BankWorkload {
 
     private var audit: DynamoAPI.Operation {
         var gets = self.seen.indices.map {
-            TransactGet(table: self.table($0), key: self.key($0))
+            TransactGet(table: self.tableName(ofAccount: $0), key: self.accountKey($0))
         }
         gets += Self.tables.map { TransactGet(table: $0, key: Self.lockItem) }
         return .transactGetItems(TransactGetItemsRequest(gets: gets))
@@ -304,17 +304,17 @@ final class BankWorkload {
         self.audits += 1
         self.seen = Array(response.items.prefix(self.seen.count))
         let items = response.items.compactMap { $0 }
-        if let fault = self.violation(in: items) {
+        if let fault = self.checkSnapshot(items) {
             self.violation = "money: \(fault)"
             return
         }
         guard isLast else { return }
-        let sum = Self.sum(of: items)
-        if !self.transfers.allows(sum.transfers / 2) {
+        let sum = Self.accountTotals(of: items)
+        if !self.transfers.isPossibleCount(sum.transfers / 2) {
             self.violation =
                 "money: \(sum.transfers / 2) transfers are in the accounts, "
                 + "\(self.transfers.done) succeeded, \(self.transfers.open) are unknown"
-        } else if !self.increments.allows(sum.increments) {
+        } else if !self.increments.isPossibleCount(sum.increments) {
             self.violation =
                 "money: \(sum.increments) single updates are in the accounts, "
                 + "\(self.increments.done) succeeded, \(self.increments.open) are unknown"
@@ -322,22 +322,22 @@ final class BankWorkload {
     }
 
     /// Returns the violation in a snapshot of both tables, if any.
-    func violation(in items: [Item]) -> String? {
+    func checkSnapshot(_ items: [Item]) -> String? {
         if items.count(where: { $0 == Self.lockItem }) > 1 {
             return "the key of the vault is in both tables"
         }
-        let sum = Self.sum(of: items)
+        let sum = Self.accountTotals(of: items)
         guard sum.balance != self.total || sum.transfers % 2 != 0 else { return nil }
         return "a snapshot of all accounts totals \(sum.balance) instead of \(self.total), "
             + "after \(sum.transfers) debits and credits"
     }
 
-    private static func sum(of items: [Item]) -> Sum {
-        var sum = Sum()
+    private static func accountTotals(of items: [Item]) -> AccountTotals {
+        var sum = AccountTotals()
         for item in items {
-            sum.balance += Self.number(Names.balance, of: item)
-            sum.transfers += Self.number(Names.transfers, of: item)
-            sum.increments += Self.number(Names.increments, of: item)
+            sum.balance += Self.readInteger(AttributeNames.balance, of: item)
+            sum.transfers += Self.readInteger(AttributeNames.transfers, of: item)
+            sum.increments += Self.readInteger(AttributeNames.increments, of: item)
         }
         return sum
     }
@@ -347,7 +347,7 @@ final class BankWorkload {
         if self.isAudited { return true }
         guard self.isStopped, self.waiting == 0, !self.isAuditing else { return false }
         self.isAuditing = true
-        self.send(self.audit, teller: 0) { [unowned self] reply in
+        self.sendRequest(self.audit, teller: 0) { [unowned self] reply in
             self.isAuditing = false
             self.checkAudit(reply, isLast: true)
             if case .success = reply { self.isAudited = true }
@@ -355,8 +355,8 @@ final class BankWorkload {
         return self.isAudited
     }
 
-    /// One more draw of every teller.
-    func randomFingerprint() -> UInt64 {
-        self.tellers.indices.reduce(0) { $0 ^ UInt64(self.tellers[$1].number(below: .max)) }
+    /// Combines one more draw from each teller's generator, to detect nondeterminism.
+    func rngChecksum() -> UInt64 {
+        self.tellers.indices.reduce(0) { $0 ^ UInt64(self.tellers[$1].randomNumber(below: .max)) }
     }
 }

@@ -17,7 +17,7 @@ public struct PlannedDisassociation: Equatable, Sendable {
 
     var json: JSONValue { ["at": .integer(self.at), "region": .integer(self.region)] }
 
-    static func all(json: JSONValue, in scenario: Scenario) throws(ScenarioError) -> [Self] {
+    static func parseList(json: JSONValue, in scenario: Scenario) throws(ScenarioError) -> [Self] {
         var all: [Self] = []
         var staying = Array(scenario.plan.regions.indices)
         for entry in json.array ?? [json] {
@@ -39,19 +39,19 @@ public struct PlannedDisassociation: Equatable, Sendable {
 
 extension ScenarioGenerator {
     /// Draws one or two departing regions, only on request, so that other seeds are unchanged.
-    static func addDisassociations(_ scenario: inout Scenario, _ given: Overrides) {
+    static func addDisassociations(to scenario: inout Scenario, overrides given: Overrides) {
         var staying = Array(scenario.plan.regions.indices)
         guard given.disassociates, staying.count > 1, scenario.strong == nil else { return }
         // A region that has the table cannot be added again.
         scenario.faults.removeAll { $0.fault.kind == .rejoin }
         var swarm = ScenarioGenerator(seed: scenario.seed ^ 0xD15A_550C)
-        var at = swarm.random.below(scenario.duration + 1)
-        for _ in 0..<min(staying.count - 1, swarm.one(of: [1, 2])) {
-            let region = swarm.one(of: staying)
+        var at = swarm.random.next(below: scenario.duration + 1)
+        for _ in 0..<min(staying.count - 1, swarm.randomElement(of: [1, 2])) {
+            let region = swarm.randomElement(of: staying)
             staying.removeAll { $0 == region }
             scenario.disassociations.append(PlannedDisassociation(at: at, region: region))
             // Half of the pairs race each other.
-            if swarm.random.chance(1, outOf: 2) { at = swarm.random.below(scenario.duration + 1) }
+            if swarm.random.chance(1, outOf: 2) { at = swarm.random.next(below: scenario.duration + 1) }
         }
     }
 }
@@ -60,10 +60,10 @@ extension ScenarioGenerator {
 final class DisassociationWorkload {
     private let requests: BackgroundClient
     private let plans: [PlannedDisassociation]
-    private let clients: Clients
-    private var world: World { self.requests.world }
+    private let clients: SimulatedClients
+    private var world: SimulatedCluster { self.requests.world }
 
-    init(_ plans: [PlannedDisassociation], _ clients: Clients, seed: UInt64) {
+    init(_ plans: [PlannedDisassociation], _ clients: SimulatedClients, seed: UInt64) {
         self.plans = plans
         self.clients = clients
         self.requests = BackgroundClient(clients, seed: seed)
@@ -73,33 +73,33 @@ final class DisassociationWorkload {
 
     func start() {
         for plan in self.plans {
-            self.requests.after(plan.at) { [unowned self] in self.advance(plan.region) }
+            self.requests.schedule(after: plan.at) { [unowned self] in self.sendNextRequest(in: plan.region) }
         }
     }
 
     /// Reads the table's state, and sends the request that comes next.
-    private func advance(_ region: Int) {
+    private func sendNextRequest(in region: Int) {
         let describe = DynamoAPI.Operation.table(.describe(WorkloadRequestBuilder.table))
         self.requests.sendWithRetries(describe, in: region) { [unowned self] result in
             guard case .success(.table(let table)) = result, table.status == .active else {
-                return self.advanceLater(region)
+                return self.scheduleNextRequest(in: region)
             }
             guard let isProtected = table.isDisassociationProtected else { return }
             var request = UpdateTableRequest(table: WorkloadRequestBuilder.table)
             request.disassociation = isProtected ? .protect(false) : .start(region: table.region)
-            if !isProtected, let name = self.clients.history?.names.table(WorkloadRequestBuilder.table) {
+            if !isProtected, let name = self.clients.history?.names.internTable(WorkloadRequestBuilder.table) {
                 let time = self.world.now.nanoseconds
                 let event = ReplicaDisassociation(name, in: RegionRank(region), time: time)
                 self.clients.history?.append(.disassociate(event))
             }
             self.requests.send(.table(.update(request)), in: region) { [unowned self] _ in
-                self.advanceLater(region)
+                self.scheduleNextRequest(in: region)
             }
         }
     }
 
-    private func advanceLater(_ region: Int) {
-        self.requests.after(.milliseconds(100)) { [unowned self] in self.advance(region) }
+    private func scheduleNextRequest(in region: Int) {
+        self.requests.schedule(after: .milliseconds(100)) { [unowned self] in self.sendNextRequest(in: region) }
     }
 
     /// Whether every node shows the table as active, with exactly the replicas that it should have.

@@ -11,28 +11,28 @@ public struct RepartitionWorkloadPlan: Equatable, Sendable {
     /// The partition count at which splits become rare; at twice as many they stop.
     public var partitionsMax: Int
     /// Limits low enough that partitions also split and merge automatically.
-    public var limits: SplitLimits?
+    public var limits: PartitionSplitLimits?
 }
 
 extension ScenarioGenerator {
     /// Generates splits and merges for one seed in three, unless overridden.
-    static func repartitionPlan(seed: UInt64, _ given: Overrides) -> RepartitionWorkloadPlan? {
+    static func generateRepartitionPlan(seed: UInt64, overrides given: Overrides) -> RepartitionWorkloadPlan? {
         var swarm = ScenarioGenerator(seed: seed ^ 0x5B11_7AD5)
         let isDrawn = swarm.random.chance(1, outOf: 3) && given.faults == .swarm
         guard given.repartitions ?? isDrawn else { return nil }
         return RepartitionWorkloadPlan(
             seed: swarm.random.next(),
             pause: swarm.logUniform(100_000_000, given.repartitions == nil ? 3_200_000_000 : 800_000_000),
-            partitionsMax: swarm.one(of: [2, 3, 5, 8]),
-            limits: swarm.random.chance(1, outOf: 4) ? swarm.splitLimits() : nil
+            partitionsMax: swarm.randomElement(of: [2, 3, 5, 8]),
+            limits: swarm.random.chance(1, outOf: 4) ? swarm.randomSplitLimits() : nil
         )
     }
 
-    private mutating func splitLimits() -> SplitLimits {
-        var limits = SplitLimits()
-        limits.bytes = self.one(of: [16 << 10, 256 << 10])
-        limits.readUnits = self.one(of: [20, 80])
-        limits.writeUnits = self.one(of: [20, 80])
+    private mutating func randomSplitLimits() -> PartitionSplitLimits {
+        var limits = PartitionSplitLimits()
+        limits.bytes = self.randomElement(of: [16 << 10, 256 << 10])
+        limits.readUnits = self.randomElement(of: [20, 80])
+        limits.writeUnits = self.randomElement(of: [20, 80])
         limits.splitAfter = .seconds(1)
         limits.mergeAfter = .seconds(2)
         return limits
@@ -43,12 +43,12 @@ extension ScenarioGenerator {
 ///
 /// Many requests are rejected, or lost with the catalog's leader.
 final class RepartitionWorkload {
-    private let world: World
+    private let world: SimulatedCluster
     private let plan: RepartitionWorkloadPlan
     private var random: SplitMix64
     private var isStopped = false
 
-    init(_ world: World, _ plan: RepartitionWorkloadPlan) {
+    init(_ world: SimulatedCluster, _ plan: RepartitionWorkloadPlan) {
         self.world = world
         self.plan = plan
         self.random = SplitMix64(seed: plan.seed)
@@ -60,11 +60,11 @@ final class RepartitionWorkload {
 
     func stop() { self.isStopped = true }
 
-    func randomFingerprint() -> UInt64 { self.random.next() }
+    func rngChecksum() -> UInt64 { self.random.next() }
 
     private func scheduleRequest(in region: Int) {
-        let pause = 1 + self.random.below(2 * self.plan.pause)
-        self.world.after(pause) { [unowned self] in self.sendRequest(in: region) }
+        let pause = 1 + self.random.next(below: 2 * self.plan.pause)
+        self.world.schedule(after: pause) { [unowned self] in self.sendRequest(in: region) }
     }
 
     private func sendRequest(in region: Int) {
@@ -82,42 +82,42 @@ final class RepartitionWorkload {
         guard !map.tables.isEmpty else { return nil }
         // The first table is that of the clients.
         let table =
-            self.random.chance(1, outOf: 3) ? 0 : self.random.number(below: map.tables.count)
+            self.random.chance(1, outOf: 3) ? 0 : self.random.nextInt(below: map.tables.count)
         let partitions = map.tables[table].partitions
-        let index = self.random.number(below: partitions.count)
+        let index = self.random.nextInt(below: partitions.count)
         let isCrowded =
-            self.random.number(below: self.plan.partitionsMax - 1) < partitions.count - 1
+            self.random.nextInt(below: self.plan.partitionsMax - 1) < partitions.count - 1
         if isCrowded,
             partitions.count >= 2 * self.plan.partitionsMax || self.random.chance(3, outOf: 4)
         {
             let lower = min(index, partitions.count - 2)
             return .merge(partitions[lower].id, partitions[lower + 1].id)
         }
-        return .split(partitions[index].id, at: self.randomSplitPoint(in: partitions[index], region))
+        return .split(partitions[index].id, at: self.randomSplitPoint(in: partitions[index], region: region))
     }
 
     /// Picks a split point before an item, before its item collection, or anywhere in the range.
-    private func randomSplitPoint(in partition: PlacedPartition, _ region: Int) -> KeyBoundary {
+    private func randomSplitPoint(in partition: PlacedPartition, region: Int) -> KeyBoundary {
         var keys: [[UInt8]] = []
         for machine in self.world.machines(in: region)
         where keys.isEmpty && !machine.disk.isCorrupt {
-            self.world.eachVersion(on: machine, partition.id) { keys.append($0.key) }
+            self.world.forEachStoredVersion(on: machine, in: partition.id) { keys.append($0.key) }
         }
         let range = partition.range
         guard !keys.isEmpty, self.random.chance(3, outOf: 4) else {
-            return KeyBoundary(range.first + self.random.below(max(1, range.last - range.first)))
+            return KeyBoundary(range.first + self.random.next(below: max(1, range.last - range.first)))
         }
-        let boundary = KeyBoundary(key: self.random.one(of: keys))
+        let boundary = KeyBoundary(key: self.random.pick(from: keys))
         return self.random.chance(2, outOf: 3) ? boundary : KeyBoundary(boundary.token)
     }
 }
 
-extension World {
+extension SimulatedCluster {
     /// Describes an unfinished split or merge in these regions, if any.
     func unfinishedRepartition(in regions: [Int]) -> String? {
         for machine in self.machines where regions.contains(Int(machine.region.rank)) {
             guard let text = machine.process?.loop.node.reporter.unfinishedRepartition else { continue }
-            return "\(self.name(machine.index)): \(text)"
+            return "\(self.nodeName(machine.index)): \(text)"
         }
         return nil
     }

@@ -10,9 +10,9 @@ public struct TableChurnPlan: Equatable, Sendable {
     public var pause: Nanoseconds
     public var operatorsPerRegion: Int
     public var strategy = Strategy.free
-    /// Whether writes are transactions that include a permanent table; see ``TransactionReceipts``.
+    /// Whether writes are transactions that include a permanent table; see ``TransactionAtomicityMonitor``.
     public var keepsReceipts = false
-    /// Replicas get their own keys, classes and read limits: see ``ReplicaOverrides``.
+    /// Replicas get their own keys, classes and read limits: see ``ReplicaOverrideWorkload``.
     public var changesOverrides = false
 
     /// How operators choose their steps.
@@ -28,14 +28,14 @@ public struct TableChurnPlan: Equatable, Sendable {
 
 extension ScenarioGenerator {
     /// Generates table churn for one seed in four, unless overridden.
-    mutating func churn(_ given: Tables) -> TableChurnPlan? {
+    mutating func generateChurnPlan(_ given: TableFeatures) -> TableChurnPlan? {
         let isDrawn = self.random.chance(1, outOf: 4)
         var plan = TableChurnPlan(
             seed: self.random.next(),
             pause: self.logUniform(50_000_000, 1_600_000_000),
-            operatorsPerRegion: self.one(of: [1, 2, 2])
+            operatorsPerRegion: self.randomElement(of: [1, 2, 2])
         )
-        plan.strategy = self.one(of: TableChurnPlan.Strategy.allCases)
+        plan.strategy = self.randomElement(of: TableChurnPlan.Strategy.allCases)
         switch given {
         case .plain: return nil
         case .swarm: return isDrawn ? plan : nil
@@ -74,23 +74,23 @@ struct TableChurnGenerator {
     /// Returns the time of the next step, usually late enough for the last one to have propagated.
     mutating func nextStepTime(after now: Instant) -> Instant {
         let isShort = self.random.chance(1, outOf: 3)
-        let pause = 1 + self.random.below(2 * self.plan.pause)
+        let pause = 1 + self.random.next(below: 2 * self.plan.pause)
         let at = now + (isShort ? pause / 16 + 1 : pause)
         guard self.plan.strategy == .together else { return at }
         return Instant(nanoseconds: (at.nanoseconds / self.plan.pause + 1) * self.plan.pause)
     }
 
     /// Returns a random number, to choose a machine or a setting's value.
-    mutating func number(below bound: Int) -> Int { self.random.number(below: bound) }
+    mutating func randomNumber(below bound: Int) -> Int { self.random.nextInt(below: bound) }
 
-    mutating func nextStep(exists: Bool, own: Int, regions: Int) -> TableChurnStep {
-        let draw = self.random.below(24)
-        let key = self.number(below: 6)
-        let other = self.number(below: max(1, regions - 1))
-        let region = RegionID(UInt8(other >= own ? other + 1 : other))
-        guard exists else {
+    mutating func nextStep(tableExists: Bool, ownRegion: Int, regions: Int) -> TableChurnStep {
+        let draw = self.random.next(below: 24)
+        let key = self.randomNumber(below: 6)
+        let other = self.randomNumber(below: max(1, regions - 1))
+        let region = RegionID(UInt8(other >= ownRegion ? other + 1 : other))
+        guard tableExists else {
             // Rarely create the table in other regions, so that new replicas find the name free.
-            return draw < (own == 0 ? 12 : 2) ? .create : .write(key: key)
+            return draw < (ownRegion == 0 ? 12 : 2) ? .create : .write(key: key)
         }
         if self.plan.keepsReceipts {
             // The table lives about as long as intents wait before recovery.

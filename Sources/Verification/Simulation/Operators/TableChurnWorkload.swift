@@ -13,7 +13,7 @@ import Primitives
 /// - No item is in a table that was created after the item was written.
 /// - A replica that has served is created again only if it was added again.
 /// - Requests see all of the current table with that name; see ``TableNameReuseMonitor``.
-/// - Transactions that write to it are atomic; see ``TransactionReceipts``.
+/// - Transactions that write to it are atomic; see ``TransactionAtomicityMonitor``.
 /// - Every acknowledged write is in a stream of its region, even after the table is deleted.
 ///
 /// After the final heal, the table is active or absent in each region, its replicas agree on
@@ -21,25 +21,25 @@ import Primitives
 final class TableChurnWorkload {
     static let table = "u"
 
-    private struct Operator {
+    private struct AdminClient {
         var region: Int
         var source: TableChurnGenerator
     }
 
-    private struct Version: Hashable {
+    private struct SettingsVersion: Hashable {
         var incarnation: GlobalTableID
         var version: VersionVector
     }
 
-    private struct Membership: Hashable {
+    private struct ReplicaMembership: Hashable {
         var incarnation: GlobalTableID
         var region: RegionID
         var joined: HybridTimestamp
     }
 
-    private let world: World
-    private let clients: Clients
-    private var operators: [Operator] = []
+    private let world: SimulatedCluster
+    private let clients: SimulatedClients
+    private var operators: [AdminClient] = []
     private var isStopped = false
     private var writes: UInt64 = 0
     /// When each write was acknowledged, and by which region.
@@ -48,29 +48,29 @@ final class TableChurnWorkload {
     private var creationTimes: [GlobalTableID: Instant] = [:]
     /// The incarnations that were deleted in every region.
     private var deletedEverywhere: Set<GlobalTableID> = []
-    private var digests: [Version: UInt64] = [:]
+    private var digests: [SettingsVersion: UInt64] = [:]
     /// The tables with which regions have served as members.
-    private var served: [Membership: TableID] = [:]
+    private var served: [ReplicaMembership: TableID] = [:]
     /// The monitor of each region.
     ///
     /// It is nil if some nodes have no copy of a partition. A majority of the copies may then lag
     /// together and keep serving a deleted table.
     private var nameMonitors: [TableNameReuseMonitor?]
-    private(set) var receipts: TransactionReceipts?
-    private var overrides: ReplicaOverrides?
+    private(set) var receipts: TransactionAtomicityMonitor?
+    private var overrides: ReplicaOverrideWorkload?
     /// The first violation that a response revealed.
     private(set) var responseViolation: String?
     /// The version of the table's record last checked on each machine.
     private var seen: [UInt64]
     private var turns: UInt64 = 0
 
-    init(_ plan: TableChurnPlan, _ clients: Clients) {
+    init(_ plan: TableChurnPlan, _ clients: SimulatedClients) {
         let world = clients.world
         self.world = world
         self.clients = clients
         self.seen = world.machines.map { _ in 0 }
-        self.receipts = plan.keepsReceipts ? TransactionReceipts() : nil
-        self.overrides = plan.changesOverrides ? ReplicaOverrides(plan, world.layout) : nil
+        self.receipts = plan.keepsReceipts ? TransactionAtomicityMonitor() : nil
+        self.overrides = plan.changesOverrides ? ReplicaOverrideWorkload(plan, world.layout) : nil
         self.nameMonitors = world.plan.regions.map {
             $0.nodes <= min(3, world.plan.replicationFactor) && world.plan.spares.isEmpty
                 ? TableNameReuseMonitor() : nil
@@ -78,7 +78,7 @@ final class TableChurnWorkload {
         for region in world.plan.regions.indices {
             for _ in 0..<plan.operatorsPerRegion {
                 let source = TableChurnGenerator(plan, number: self.operators.count)
-                self.operators.append(Operator(region: region, source: source))
+                self.operators.append(AdminClient(region: region, source: source))
             }
         }
     }
@@ -99,24 +99,24 @@ final class TableChurnWorkload {
         guard !self.isStopped else { return }
         let region = self.operators[number].region
         let machines = self.world.machines(in: region)
-        let index = self.operators[number].source.number(below: machines.count)
+        let index = self.operators[number].source.randomNumber(below: machines.count)
         let machine = machines[index]
         let exists = machine.process?.loop.node.reporter.regionalTableState(Self.table) != nil
         let step = self.operators[number].source.nextStep(
-            exists: exists,
-            own: region,
+            tableExists: exists,
+            ownRegion: region,
             regions: self.world.plan.regions.count
         )
-        let choice = self.operators[number].source.number(below: 4)
+        let choice = self.operators[number].source.randomNumber(below: 4)
         var write: UInt64?
         if case .write = step {
             self.writes += 1
             write = self.writes
         }
-        var operation = self.operation(step, choice, write: self.writes)
-        self.overrides?.add(to: &operation, step, from: machine.region)
+        var operation = self.makeRequest(for: step, choice: choice, write: self.writes)
+        self.overrides?.addOverrides(to: &operation, step: step, from: machine.region)
         let beginning = self.nameMonitors[region]?.snapshot
-        if case .delete = step { self.scan(at: machines[choice % machines.count]) }
+        if case .delete = step { self.scanDuringDeletion(at: machines[choice % machines.count]) }
         self.clients.sendAdminRequest(operation, at: machine) { [unowned self] response in
             defer { self.scheduleNextStep(number) }
             if let write { self.receipts?.recordResponse(Array("u\(write)".utf8), in: region, response) }
@@ -128,15 +128,15 @@ final class TableChurnWorkload {
                 Array("u\(write)".utf8),
                 key: Array("k\(key)".utf8),
                 since: beginning,
-                machines,
-                self.world
+                on: machines,
+                in: self.world
             )
             self.responseViolation = self.responseViolation ?? violation
         }
     }
 
     /// Scans the table concurrently with its deletion.
-    private func scan(at machine: Machine) {
+    private func scanDuringDeletion(at machine: SimulatedMachine) {
         let region = Int(machine.region.rank)
         guard let beginning = self.nameMonitors[region]?.snapshot else { return }
         var request = ScanRequest(table: Self.table)
@@ -146,7 +146,7 @@ final class TableChurnWorkload {
                 return
             }
             let keys = (page.items ?? []).compactMap { item -> [UInt8]? in
-                guard case .string(let key)? = item[TablePlan.Names.partition]?.unpacked()
+                guard case .string(let key)? = item[TablePlan.AttributeNames.partition]?.unpacked()
                 else { return nil }
                 return key
             }
@@ -155,7 +155,7 @@ final class TableChurnWorkload {
         }
     }
 
-    private func operation(_ step: TableChurnStep, _ choice: Int, write: UInt64) -> DynamoAPI.Operation {
+    private func makeRequest(for step: TableChurnStep, choice: Int, write: UInt64) -> DynamoAPI.Operation {
         var update = UpdateTableRequest(table: Self.table)
         switch step {
         case .create:
@@ -185,11 +185,11 @@ final class TableChurnWorkload {
             return .table(.option(change))
         case .write(let key):
             var item = AttributeMap()
-            item[TablePlan.Names.partition] = .string(Array("k\(key)".utf8))
-            item[TablePlan.Names.write] = .string(Array("u\(write)".utf8))
+            item[TablePlan.AttributeNames.partition] = .string(Array("k\(key)".utf8))
+            item[TablePlan.AttributeNames.write] = .string(Array("u\(write)".utf8))
             let put = ItemWrite(table: Self.table, action: .put(Item(item)))
             guard self.receipts != nil else { return .write(put) }
-            return TransactionReceipts.transaction(put, Array("u\(write)".utf8), isFirst: choice > 0)
+            return TransactionAtomicityMonitor.makeTransaction(put, writeID: Array("u\(write)".utf8), isPutFirst: choice > 0)
         }
         return .table(.update(update))
     }
@@ -197,7 +197,7 @@ final class TableChurnWorkload {
     // MARK: Watching
 
     /// Checks the table after a machine's turn, and returns any violation.
-    func checkTurn(of machine: Machine) -> String? {
+    func checkInvariants(on machine: SimulatedMachine) -> String? {
         guard let process = machine.process else { return nil }
         self.turns += 1
         let version = process.loop.withNode { $0.reporter.tableVersion(Self.table) }
@@ -208,12 +208,12 @@ final class TableChurnWorkload {
             }
         }
         guard self.turns % 64 == 0 else { return nil }
-        return self.resurrectedItem(on: machine)
+        return self.findResurrectedItem(on: machine)
             ?? (self.turns.isTurnToReadStreams
-                ? self.world.streamViolation(ofAll: Self.table, on: machine) : nil)
+                ? self.world.findStreamViolation(inTablesNamed: Self.table, on: machine) : nil)
     }
 
-    private func checkTable(_ table: RegionalTableState?, on machine: Machine) -> String? {
+    private func checkTable(_ table: RegionalTableState?, on machine: SimulatedMachine) -> String? {
         guard let table else {
             self.recordDeletedIncarnations()
             return nil
@@ -221,29 +221,29 @@ final class TableChurnWorkload {
         self.nameMonitors[Int(machine.region.rank)]?.observeTable(table.id, isActive: table.status == .active)
         if self.creationTimes[table.incarnation] == nil { self.creationTimes[table.incarnation] = self.world.now }
         if let joined = table.joined {
-            let member = Membership(incarnation: table.incarnation, region: machine.region, joined: joined)
+            let member = ReplicaMembership(incarnation: table.incarnation, region: machine.region, joined: joined)
             if let former = self.served[member], former < table.id {
-                return "\(self.world.name(machine.index)) recreated a deleted replica"
+                return "\(self.world.nodeName(machine.index)) recreated a deleted replica"
             }
             if table.status == .active || table.status == .updating {
                 self.served[member] = table.id
             }
         }
         guard let version = table.version else { return nil }
-        let key = Version(incarnation: table.incarnation, version: version)
+        let key = SettingsVersion(incarnation: table.incarnation, version: version)
         guard let known = self.digests[key] else {
             self.digests[key] = table.digest
             return nil
         }
         guard known != table.digest else { return nil }
-        return "\(self.world.name(machine.index)) derived different table settings from the "
+        return "\(self.world.nodeName(machine.index)) derived different table settings from the "
             + "same changes"
     }
 
     /// Marks the incarnations that no machine knows as deleted, provided that all machines are
     /// alive.
     private func recordDeletedIncarnations() {
-        guard self.world.listed.allSatisfy(\.isAlive) else { return }
+        guard self.world.memberMachines.allSatisfy(\.isAlive) else { return }
         let incarnations = self.world.machines.compactMap {
             $0.process?.loop.node.reporter.regionalTableState(Self.table)?.incarnation
         }
@@ -251,17 +251,17 @@ final class TableChurnWorkload {
     }
 
     /// An item that was acknowledged before its table was made.
-    private func resurrectedItem(on machine: Machine) -> String? {
+    private func findResurrectedItem(on machine: SimulatedMachine) -> String? {
         guard !machine.isSyncing,
             let incarnation = machine.process?.loop.node.reporter.regionalTableState(Self.table)?.incarnation,
             let createdAt = self.creationTimes[incarnation]
         else { return nil }
-        for version in self.world.versions(on: machine, of: Self.table) {
+        for version in self.world.storedVersions(on: machine, of: Self.table) {
             guard let write = version.record.item?.writeID,
                 let number = UInt64(String(decoding: write.dropFirst(), as: UTF8.self)),
                 let written = self.acknowledged[number]?.at, written < createdAt
             else { continue }
-            return "\(self.world.name(machine.index)): u\(number) of a deleted table appears "
+            return "\(self.world.nodeName(machine.index)): u\(number) of a deleted table appears "
                 + "in a new table of the same name"
         }
         return nil
@@ -290,21 +290,21 @@ final class TableChurnWorkload {
             }
         }
         for region in tables.indices {
-            if let table = tables[region], let violation = self.replicaViolation(of: table, region: region, tables: tables) {
+            if let table = tables[region], let violation = self.checkReplicasAgree(of: table, region: region, tables: tables) {
                 return violation
             }
-            if let violation = self.missingStreamRecord(in: region) { return violation }
+            if let violation = self.findMissingStreamRecord(in: region) { return violation }
         }
         return nil
     }
 
     /// Reports an acknowledged write that is in no stream of its region.
-    private func missingStreamRecord(in region: Int) -> String? {
+    private func findMissingStreamRecord(in region: Int) -> String? {
         // With wall clocks, a write can lose to an older one and change nothing. Streams also drop
         // records once their clocks have advanced by a day.
         let leap = self.world.offlineTime + 2 * self.world.greatestSkew
-        guard self.world.plan.isHybrid, leap < .seconds(23 * 3_600),
-            let streamed = self.world.streamedWrites(ofAll: Self.table, in: region)
+        guard self.world.plan.usesHybridClocks, leap < .seconds(23 * 3_600),
+            let streamed = self.world.writesInStreams(ofTablesNamed: Self.table, in: region)
         else { return nil }
         let missing = self.acknowledged.filter { write, end in
             end.region == region && !streamed.contains(Array("u\(write)".utf8))
@@ -314,7 +314,7 @@ final class TableChurnWorkload {
         }
     }
 
-    private func replicaViolation(of table: RegionalTableState, region: Int, tables: [RegionalTableState?]) -> String? {
+    private func checkReplicasAgree(of table: RegionalTableState, region: Int, tables: [RegionalTableState?]) -> String? {
         let name = self.world.plan.regions[region].name
         for other in tables.indices where other != region {
             let isListed = table.regions.contains(RegionID(UInt8(other)))
@@ -326,31 +326,31 @@ final class TableChurnWorkload {
                     : "\(name) does not know of the replica of \(Self.table) in \(otherName)"
             }
             guard isShared else { continue }
-            if let setting = self.overrides?.difference(
-                self.record(in: region),
-                self.record(in: other)
+            if let setting = self.overrides?.findDifferingSetting(
+                self.tableRecord(in: region),
+                self.tableRecord(in: other)
             ) {
                 return "\(name) and \(otherName) disagree about \(setting) of \(Self.table)"
             }
             if tables[other]?.digest != table.digest {
                 return "\(name) and \(otherName) have different settings of \(Self.table)"
             }
-            let items = self.world.digest(of: Self.table, in: region)
-            if items == nil || items != self.world.digest(of: Self.table, in: other) {
+            let items = self.world.tableDigest(of: Self.table, in: region)
+            if items == nil || items != self.world.tableDigest(of: Self.table, in: other) {
                 return "\(name) and \(otherName) have different items in \(Self.table)"
             }
         }
         return nil
     }
 
-    private func record(in region: Int) -> TableRecord? {
+    private func tableRecord(in region: Int) -> TableRecord? {
         self.world.machines(in: region).first?.process?.loop.node.table(named: Self.table)
     }
 
-    /// One more draw of every operator.
-    func randomFingerprint() -> UInt64 {
+    /// Combines one more draw from each operator's generator, to detect nondeterminism.
+    func rngChecksum() -> UInt64 {
         self.operators.indices.reduce(0) { sum, number in
-            sum ^ UInt64(self.operators[number].source.number(below: .max))
+            sum ^ UInt64(self.operators[number].source.randomNumber(below: .max))
         }
     }
 }

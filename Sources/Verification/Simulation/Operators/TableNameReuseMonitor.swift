@@ -41,19 +41,19 @@ struct TableNameReuseMonitor {
         _ write: [UInt8],
         key: [UInt8],
         since snapshot: Snapshot,
-        _ machines: [Machine],
-        _ world: World
+        on machines: [SimulatedMachine],
+        in world: SimulatedCluster
     ) -> String? {
         if self.isSameTable(since: snapshot) { self.keys.insert(key) }
         guard let active = snapshot.active else { return nil }
         for machine in machines {
             guard let table = machine.process?.loop.node.reporter.regionalTableState(TableChurnWorkload.table),
                 table.id < active,
-                world.versions(on: machine, of: TableChurnWorkload.table)
+                world.storedVersions(on: machine, of: TableChurnWorkload.table)
                     .contains(where: { $0.record.item?.writeID == write })
             else { continue }
             return
-                "\(world.name(machine.index)) wrote "
+                "\(world.nodeName(machine.index)) wrote "
                 + "\(String(decoding: write, as: UTF8.self)) to a deleted table while a "
                 + "new table of the same name was active"
         }

@@ -49,7 +49,7 @@ public struct SentMessage: Sendable {
 /// A stream delivers in order or breaks, so each path has a queue of messages in flight. When one
 /// arrives, all before it in the queue are lost.
 struct MessageLog {
-    private struct InFlight {
+    private struct InFlightMessage {
         var sentAt: Instant
         /// The index among all recorded messages, or nil if the message is omitted.
         var number: Int?
@@ -58,26 +58,26 @@ struct MessageLog {
     private(set) var messages: [SentMessage] = []
     private(set) var droppedMessages = 0
     /// The queue of each path, whose entries before the head have arrived or are lost.
-    private var queues: [[InFlight]]
+    private var queues: [[InFlightMessage]]
     private var heads: [Int]
     /// The last reported match index, by path and group.
     private var matched: [UInt64: UInt64] = [:]
 
     init(paths: Int) {
-        self.queues = [[InFlight]](repeating: [], count: paths)
+        self.queues = [[InFlightMessage]](repeating: [], count: paths)
         self.heads = [Int](repeating: 0, count: paths)
     }
 
     mutating func recordSend(
         _ content: borrowing FrameContent,
-        _ path: Int,
+        path: Int,
         from: Int,
         to: Int,
         at now: Instant
     ) {
         var number: Int?
         var message = SentMessage(sentAt: now, from: UInt16(from), to: UInt16(to), kind: .append)
-        if self.describe(content, path, &message) {
+        if self.classifyFrame(content, path: path, into: &message) {
             number = self.droppedMessages + self.messages.count
             self.messages.append(message)
             if self.messages.count > RunSamplingOptions.messagesMax {
@@ -85,7 +85,7 @@ struct MessageLog {
                 self.droppedMessages += RunSamplingOptions.messagesMax / 4
             }
         }
-        self.queues[path].append(InFlight(sentAt: now, number: number))
+        self.queues[path].append(InFlightMessage(sentAt: now, number: number))
     }
 
     mutating func recordArrival(_ path: Int, sentAt: Instant, at now: Instant) {
@@ -108,24 +108,24 @@ struct MessageLog {
     // MARK: Classification
 
     /// Fills in a message's description, and returns whether it is worth recording.
-    private mutating func describe(
+    private mutating func classifyFrame(
         _ content: borrowing FrameContent,
-        _ path: Int,
-        _ described: inout SentMessage
+        path: Int,
+        into described: inout SentMessage
     ) -> Bool {
         switch copy content {
         case .hello, .bytes: return false
         case .operation: described.kind = .request
         case .response: described.kind = .answer
-        case .message(let message): return self.describe(message, path, &described)
+        case .message(let message): return self.classifyMessage(message, path: path, into: &described)
         }
         return true
     }
 
-    private mutating func describe(
+    private mutating func classifyMessage(
         _ message: NodeCore.Message,
-        _ path: Int,
-        _ described: inout SentMessage
+        path: Int,
+        into described: inout SentMessage
     ) -> Bool {
         switch message {
         case .heartbeat, .heartbeatResponse, .probe, .probeResponse, .probeLoad, .clockReading,
@@ -133,10 +133,10 @@ struct MessageLog {
             return false
         case .raft(let group, _, _, let raft):
             described.group = group.number
-            return self.describe(raft, path, &described)
+            return self.classifyRaftMessage(raft, path: path, into: &described)
         case .replicate(let batch):
             described.kind = .replicate
-            Self.describe(batch, &described)
+            Self.copyTimestampRange(of: batch, into: &described)
         case .quorum: described.kind = .replicate
         case .replicated: described.kind = .replicated
         case .snapshotChunk(let chunk):
@@ -156,10 +156,10 @@ struct MessageLog {
         return true
     }
 
-    private mutating func describe(
+    private mutating func classifyRaftMessage(
         _ message: RaftMessage,
-        _ path: Int,
-        _ described: inout SentMessage
+        path: Int,
+        into described: inout SentMessage
     ) -> Bool {
         switch message {
         case .append(let append):
@@ -182,7 +182,7 @@ struct MessageLog {
     }
 
     /// Fills in the range of changes that a replication batch carries.
-    private static func describe(_ batch: ReplicationBatch, _ described: inout SentMessage) {
+    private static func copyTimestampRange(of batch: ReplicationBatch, into described: inout SentMessage) {
         var reader = ByteReader(batch.batch)
         guard let changes = try? ChangeBatch(from: &reader) else { return }
         described.group = changes.epoch

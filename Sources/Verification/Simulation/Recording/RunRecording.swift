@@ -8,20 +8,20 @@ public struct RunRecording: Sendable {
     /// Periodic samples of the cluster's state.
     public internal(set) var samples: [SimulationSample] = []
     public internal(set) var faults: [FaultSpan] = []
-    public internal(set) var incidents: [Incident] = []
+    public internal(set) var incidents: [ClusterEvent] = []
     /// The messages between nodes, in sending order.
     public internal(set) var messages: [SentMessage] = []
     /// The number of old messages that were dropped from the recording.
     public internal(set) var droppedMessages = 0
     /// Every change of a key's value on a replica.
-    public internal(set) var holdings: [ReplicaValue] = []
+    public internal(set) var replicaValues: [ReplicaValue] = []
     /// When the run ended.
-    public internal(set) var end = World.start
+    public internal(set) var end = SimulatedCluster.start
 
     /// Client numbers from this one on denote TTL deletes.
-    public static let firstSweeper = Clients.firstSweeper
+    public static let firstTTLClientID = SimulatedClients.firstTTLClientID
     /// Time counts from here.
-    public static let start = World.start
+    public static let start = SimulatedCluster.start
 
     /// A fault that was in force.
     public struct FaultSpan: Sendable {
@@ -39,7 +39,7 @@ public struct RunRecording: Sendable {
     }
 
     /// Something that happened to the cluster at one time.
-    public struct Incident: Sendable {
+    public struct ClusterEvent: Sendable {
         public enum Kind: Sendable, Equatable {
             case starts, dies
             /// The node became the leader of a Raft group.
@@ -51,16 +51,16 @@ public struct RunRecording: Sendable {
         public var at: Instant
         /// The node, or nil for an event that is not specific to one.
         public var node: Int?
-        public var what: Kind
+        public var kind: Kind
     }
 
     /// The value that a node's replica holds from a given time on.
     public struct ReplicaValue: Sendable {
         public var at: Instant
         public var node: Int
-        public var key: KeyName
+        public var key: InternedKey
         /// The write, or nil for an absent item or a tombstone.
-        public var write: WriteName?
+        public var write: InternedWriteID?
     }
 }
 
@@ -71,9 +71,9 @@ public struct RunSamplingOptions: Sendable {
     /// Called at every sample with the elapsed virtual time.
     public var progress: (@Sendable (Nanoseconds) -> Void)?
     /// The point at which to stop, because the process is known to crash soon after.
-    public var ending: Ending?
+    public var ending: ExpectedCrash?
 
-    public struct Ending: Sendable {
+    public struct ExpectedCrash: Sendable {
         public var at: Instant
         /// The cause of the crash.
         public var text: String
@@ -91,5 +91,5 @@ public struct RunSamplingOptions: Sendable {
     /// The limit at which the oldest messages are dropped.
     static let messagesMax = 2_000_000
     static let incidentsMax = 100_000
-    static let holdingsMax = 4_000_000
+    static let replicaValuesMax = 4_000_000
 }

@@ -10,9 +10,9 @@ final class RunSampler {
     private var interval: Nanoseconds
     private var recording = RunRecording()
     var messages: MessageLog
-    var holdings: ReplicaValueLog
+    var replicaValues: ReplicaValueLog
     /// By machine and slot.
-    private var seen: [[GroupView?]]
+    private var seen: [[RaftReplicaView?]]
     /// By machine: the partitions of the table that are open there.
     var served: [Int: [PartitionID]] = [:]
 
@@ -20,8 +20,8 @@ final class RunSampler {
         self.options = options
         self.interval = options.interval
         self.messages = MessageLog(paths: machines * machines)
-        self.holdings = ReplicaValueLog(nodes: machines)
-        self.seen = [[GroupView?]](repeating: [], count: machines)
+        self.replicaValues = ReplicaValueLog(nodes: machines)
+        self.seen = [[RaftReplicaView?]](repeating: [], count: machines)
     }
 
     /// - Returns: The time of the next sample.
@@ -32,13 +32,13 @@ final class RunSampler {
             self.recording.samples = all.indices.filter { $0 % 2 == 0 }.map { all[$0] }
             self.interval *= 2
         }
-        self.options.progress?(sample.at.since(World.start))
+        self.options.progress?(sample.at.since(SimulatedCluster.start))
         return sample.at + self.interval
     }
 
-    func recordEvent(_ what: RunRecording.Incident.Kind, node: Int? = nil, at now: Instant) {
+    func recordEvent(_ what: RunRecording.ClusterEvent.Kind, node: Int? = nil, at now: Instant) {
         guard self.recording.incidents.count < RunSamplingOptions.incidentsMax else { return }
-        self.recording.incidents.append(.init(at: now, node: node, what: what))
+        self.recording.incidents.append(.init(at: now, node: node, kind: what))
     }
 
     // MARK: Faults
@@ -53,7 +53,7 @@ final class RunSampler {
     // MARK: Groups
 
     /// Records new leaders after a turn, and returns the partitions whose local copy was replaced.
-    func recordTurn(_ machine: Machine, at now: Instant) -> [PartitionID] {
+    func recordReplicaChanges(on machine: SimulatedMachine, at now: Instant) -> [PartitionID] {
         guard let process = machine.process else { return [] }
         var changed: [PartitionID] = []
         while self.seen[machine.index].count < process.loop.node.slotCount {
@@ -79,7 +79,7 @@ final class RunSampler {
         return changed
     }
 
-    func forget(_ machine: Machine) { self.seen[machine.index] = [] }
+    func forgetReplicas(on machine: SimulatedMachine) { self.seen[machine.index] = [] }
 
     // MARK: In the end
 
@@ -87,7 +87,7 @@ final class RunSampler {
         var recording = self.recording
         recording.messages = self.messages.messages
         recording.droppedMessages = self.messages.droppedMessages
-        recording.holdings = self.holdings.changes
+        recording.replicaValues = self.replicaValues.changes
         recording.end = now
         return recording
     }

@@ -10,14 +10,14 @@ extension SimulationRun {
     func takeSample() {
         guard let sampler = self.world.sampler else { return }
         for machine in self.world.machines
-        where machine.incarnation == 0 && sampler.holdings.holdsAnything(machine.index) {
+        where machine.incarnation == 0 && sampler.replicaValues.hasItems(onNode: machine.index) {
             self.sampleStoredItems(machine)
         }
-        var sample = self.world.sample(paused: self.injector.pausedDestinations(of:))
-        sample.outages = self.clients.endpoints.map { $0?.name }
+        var sample = self.world.sampleClusterState(paused: self.injector.pausedDestinations(of:))
+        sample.outages = self.clients.endpointFaults.map { $0?.name }
         self.world.nextSampleAt = sampler.addSample(sample)
         if let ending = self.options.sampling?.ending, self.world.now >= ending.at {
-            self.fail(.process, ending.text)
+            self.recordFailure(.process, ending.text)
         }
     }
 
@@ -29,9 +29,9 @@ extension SimulationRun {
         return sampler.finishedRecording(at: self.world.now)
     }
 
-    func sampleTurn(of machine: Machine) {
+    func sampleReplicaChanges(on machine: SimulatedMachine) {
         guard let sampler = self.world.sampler else { return }
-        let changed = sampler.recordTurn(machine, at: self.world.now)
+        let changed = sampler.recordReplicaChanges(on: machine, at: self.world.now)
         // Child partitions and moved replicas gain or lose items without applying a version.
         let replicas = machine.process?.loop.node.reporter.servingReplicas(of: WorkloadRequestBuilder.table) ?? []
         let served = replicas.filter(\.isOpen).map(\.id)
@@ -42,21 +42,21 @@ extension SimulationRun {
     }
 
     /// Records a disk's items, for changes that did not go through individual applies.
-    func sampleStoredItems(_ machine: Machine) {
+    func sampleStoredItems(_ machine: SimulatedMachine) {
         guard let sampler = self.world.sampler, self.options.keepsHistory else { return }
-        let found = self.world.versions(on: machine).map { version in
-            let write = self.clients.observed(version.record.item?.writeID).name
-            return (key: self.clients.keyName(stored: version.key), write: write)
+        let found = self.world.storedVersions(on: machine).map { version in
+            let write = self.clients.observedValue(writeID: version.record.item?.writeID).name
+            return (key: self.clients.internKey(stored: version.key), write: write)
         }
-        sampler.holdings.replace(of: machine.index, with: found, at: self.world.now)
+        sampler.replicaValues.replaceValues(onNode: machine.index, with: found, at: self.world.now)
     }
 
-    func sampleApplied(_ record: ApplyEvent, on machine: Machine) {
+    func sampleAppliedVersion(_ record: ReplicaApplyEvent, on machine: SimulatedMachine) {
         guard let sampler = self.world.sampler, record.decision == .applied else { return }
-        sampler.holdings.set(
-            record.key,
-            to: record.isDelete ? nil : record.write.name,
-            of: machine.index,
+        sampler.replicaValues.recordValue(
+            of: record.key,
+            as: record.isDelete ? nil : record.write.name,
+            onNode: machine.index,
             at: self.world.now
         )
     }
@@ -66,15 +66,15 @@ extension SimulationRun {
         let now = self.world.now
         guard !isHeal else { return sampler.faultEnded(index, at: now) }
         let planned = self.injector.plan[index]
-        let nodes = planned.fault.nodes(self.world)
+        let nodes = planned.fault.affectedNodes(in: self.world)
         sampler.faultStarted(
             RunRecording.FaultSpan(
                 kind: planned.fault.kind,
-                text: planned.fault.summary(self.world),
+                text: planned.fault.describe(in: self.world),
                 from: now,
                 to: planned.lasts == 0 ? now : nil,
                 until: now + planned.lasts,
-                regions: Set(planned.fault.regions(self.world)).sorted(),
+                regions: Set(planned.fault.affectedRegions(in: self.world)).sorted(),
                 nodes: nodes,
                 planIndex: index
             )
@@ -84,10 +84,10 @@ extension SimulationRun {
 
 extension Fault {
     /// Returns the affected nodes, including all nodes of an affected region.
-    func nodes(_ world: World) -> [Int] {
+    func affectedNodes(in world: SimulatedCluster) -> [Int] {
         guard self.kind != .cache, self.kind != .request else { return [] }
         var touched: Set<Int> = []
-        _ = self.mapped(
+        _ = self.renumbered(
             node: { node in
                 touched.insert(node)
                 return node

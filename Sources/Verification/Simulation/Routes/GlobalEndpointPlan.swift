@@ -4,7 +4,7 @@ public import Primitives
 
 /// The settings and scheduled changes of a global endpoint that all clients use.
 public struct GlobalEndpointPlan: Equatable, Sendable {
-    public struct Change: Equatable, Sendable {
+    public struct RoutingChange: Equatable, Sendable {
         public enum Kind: String, Sendable { case off, on, emptied, restored }
 
         /// The time after clients start.
@@ -20,7 +20,7 @@ public struct GlobalEndpointPlan: Equatable, Sendable {
     }
 
     public var settings: RoutingSettings
-    public var changes: [Change] = []
+    public var changes: [RoutingChange] = []
     /// The percentage of requests that open a new connection.
     public var reconnectPercent: UInt64 = 0
 
@@ -53,26 +53,26 @@ extension GlobalEndpointPlan {
     init(json: JSONValue, regions count: Int) throws(ScenarioError) {
         var settings = RoutingSettings()
         guard let policy = RoutingSettings.Policy(rawValue: json["policy"]?.string ?? ""),
-            try json.number("interval") > 0, try json.number("threshold") > 0
+            try json.requireUInt64("interval") > 0, try json.requireUInt64("threshold") > 0
         else { throw ScenarioError("routes need a policy, an interval and a threshold") }
         settings.policy = policy
-        settings.interval = try json.number("interval")
-        settings.timeout = try json.number("timeout")
-        settings.threshold = Int(clamping: try json.number("threshold"))
-        settings.timeToLive = try json.number("ttl")
-        settings.negativeTimeToLive = try json.number("negativeTtl")
+        settings.interval = try json.requireUInt64("interval")
+        settings.timeout = try json.requireUInt64("timeout")
+        settings.threshold = Int(clamping: try json.requireUInt64("threshold"))
+        settings.timeToLive = try json.requireUInt64("ttl")
+        settings.negativeTimeToLive = try json.requireUInt64("negativeTtl")
         settings.order = (json["order"]?.array ?? []).compactMap(\.string)
         for entry in json["weights"]?.array ?? [] {
-            settings.weights[entry["region"]?.string ?? ""] = try entry.index("weight", below: 256)
+            settings.weights[entry["region"]?.string ?? ""] = try entry.requireIndex("weight", below: 256)
         }
         self.init(settings)
-        self.reconnectPercent = min(100, try json.number("reconnects"))
+        self.reconnectPercent = min(100, try json.requireUInt64("reconnects"))
         for change in json["changes"]?.array ?? [] {
-            guard let kind = Change.Kind(rawValue: change["kind"]?.string ?? "") else {
+            guard let kind = RoutingChange.Kind(rawValue: change["kind"]?.string ?? "") else {
                 throw ScenarioError("a route change must be off, on, emptied or restored")
             }
-            let region = try change.index("region", below: count)
-            self.changes.append(Change(at: try change.number("at"), kind, region: region))
+            let region = try change.requireIndex("region", below: count)
+            self.changes.append(RoutingChange(at: try change.requireUInt64("at"), kind, region: region))
         }
     }
 }

@@ -2,7 +2,7 @@ public import DNSFailover
 public import Primitives
 
 /// The requests and routing events of a simulated global endpoint.
-public struct RouteReport: Sendable {
+public struct GlobalEndpointReport: Sendable {
     /// A request from its client's view, since a history records only where it arrived.
     public struct Request: Sendable {
         public var at: Instant
@@ -17,21 +17,21 @@ public struct RouteReport: Sendable {
     public var events: [RouteEvent] = []
 }
 
-/// The global endpoint of a run: the same ``Router`` as a gateway's, with virtual health checks.
+/// A run's global endpoint, which uses the gateway's `FailoverRouter` with simulated health checks.
 final class SimulatedGlobalEndpoint {
     private let scheduler: BackgroundClient
     private let plan: GlobalEndpointPlan
-    private unowned let clients: Clients
+    private unowned let clients: SimulatedClients
     private let names: [String]
     private var router: FailoverRouter
     /// The region that each origin's persistent connections lead to.
     private var connected: [String?]
-    private var requests: [RouteReport.Request] = []
+    private var requests: [GlobalEndpointReport.Request] = []
     /// By region: how many faults keep its record empty.
     private var emptied: [Int]
 
     /// Creates the endpoint and starts its health checks.
-    init(_ plan: GlobalEndpointPlan, _ clients: Clients, seed: UInt64) {
+    init(_ plan: GlobalEndpointPlan, _ clients: SimulatedClients, seed: UInt64) {
         let (world, seed) = (clients.world, seed ^ 0x5207_7E53)
         let names = world.plan.regions.map(\.name)
         let links = world.plan.links
@@ -48,26 +48,26 @@ final class SimulatedGlobalEndpoint {
         self.connected = names.map { _ in nil }
         self.emptied = names.map { _ in 0 }
         // Randomize where a fault falls between two checks.
-        let phase = self.scheduler.random.below(plan.settings.interval)
-        self.scheduler.after(phase) { [unowned self] in self.runHealthChecks() }
+        let phase = self.scheduler.random.next(below: plan.settings.interval)
+        self.scheduler.schedule(after: phase) { [unowned self] in self.runHealthChecks() }
         for change in plan.changes {
-            self.scheduler.after(change.at) { [unowned self] in self.apply(change) }
+            self.scheduler.schedule(after: change.at) { [unowned self] in self.applyRoutingChange(change) }
         }
     }
 
     private var now: Instant { self.scheduler.world.now }
 
-    var report: RouteReport { RouteReport(requests: self.requests, events: self.router.events) }
+    var report: GlobalEndpointReport { GlobalEndpointReport(requests: self.requests, events: self.router.events) }
 
     /// The region that an operation goes to; nil when its client finds none.
-    func region(for drawn: GeneratedOperation) -> Int? {
+    func resolveRegion(for drawn: GeneratedOperation) -> Int? {
         let origin = drawn.region
         let isNew = self.scheduler.random.chance(self.plan.reconnectPercent, outOf: 100)
         let kept = isNew ? nil : self.connected[origin]
         let region = self.router.route(from: self.names[origin], connectedTo: kept, now: self.now)
         if !isNew { self.connected[origin] = region }
         self.requests.append(
-            RouteReport.Request(
+            GlobalEndpointReport.Request(
                 at: self.now,
                 origin: origin,
                 isWrite: !drawn.kind.isGet,
@@ -77,13 +77,13 @@ final class SimulatedGlobalEndpoint {
         return region.flatMap { self.names.firstIndex(of: $0) }
     }
 
-    private func apply(_ change: GlobalEndpointPlan.Change) {
+    private func applyRoutingChange(_ change: GlobalEndpointPlan.RoutingChange) {
         let name = self.names[change.region]
         switch change.kind {
-        case .off, .on: self.router.set(name, isOn: change.kind == .on, now: self.now)
+        case .off, .on: self.router.setRoutingControl(name, isOn: change.kind == .on, now: self.now)
         case .emptied, .restored:
             self.emptied[change.region] += change.kind == .emptied ? 1 : -1
-            self.router.set(name, hasEmptyRecord: self.emptied[change.region] > 0, now: self.now)
+            self.router.setDNSRecord(of: name, isEmpty: self.emptied[change.region] > 0, now: self.now)
         }
     }
 
@@ -91,17 +91,17 @@ final class SimulatedGlobalEndpoint {
         for (rank, name) in self.names.enumerated() {
             let (passed, wait) = self.healthCheckResult(rank)
             let timeout = self.plan.settings.timeout
-            self.scheduler.after(min(wait, timeout)) { [unowned self] in
-                self.router.recordCheck(name, passed: passed && wait < timeout, now: self.now)
+            self.scheduler.schedule(after: min(wait, timeout)) { [unowned self] in
+                self.router.recordHealthCheck(name, passed: passed && wait < timeout, now: self.now)
             }
         }
-        self.scheduler.after(self.plan.settings.interval) { [unowned self] in self.runHealthChecks() }
+        self.scheduler.schedule(after: self.plan.settings.interval) { [unowned self] in self.runHealthChecks() }
     }
 
     /// Returns the result and the duration of a health check that begins now.
     private func healthCheckResult(_ region: Int) -> (passed: Bool, wait: Nanoseconds) {
         var wait: Nanoseconds = 0
-        switch self.clients.endpoints[region] {
+        switch self.clients.endpointFaults[region] {
         case .reject, .errors: return (false, 0)
         case .silent, .holding: return (false, .max)
         case .slow(let latency): wait = latency

@@ -37,20 +37,20 @@ public struct MessageCount: Sendable {
         }
     }
 
-    public struct Sum: Equatable, Sendable {
+    public struct Totals: Equatable, Sendable {
         public var messages = 0
         /// The size of the frames, including their headers but not TCP's.
         public var bytes = 0
     }
 
-    private var sums = Purpose.allCases.map { _ in Sum() }
+    private var sums = Purpose.allCases.map { _ in Totals() }
     private var frame: [UInt8] = []
 
-    public subscript(purpose: Purpose) -> Sum { self.sums[purpose.rawValue] }
+    public subscript(purpose: Purpose) -> Totals { self.sums[purpose.rawValue] }
 
-    mutating func add(_ message: Message) {
+    mutating func countMessage(_ message: Message) {
         self.frame.removeAll(keepingCapacity: true)
-        FrameFormat.append(message, sentAt: .zero, to: &self.frame)
+        FrameFormat.appendFrame(message, sentAt: .zero, to: &self.frame)
         let index = Purpose(message).rawValue
         self.sums[index].messages += 1
         self.sums[index].bytes += self.frame.count

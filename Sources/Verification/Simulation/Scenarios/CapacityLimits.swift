@@ -6,12 +6,12 @@ extension ScenarioGenerator {
     ///
     /// The limit is below the clients' rate, or just low enough to throttle hot keys and
     /// replication.
-    static func capacity(_ scenario: Scenario, _ given: Overrides) -> CapacityScale? {
+    static func randomCapacityLimit(for scenario: Scenario, overrides given: Overrides) -> CapacityScale? {
         var swarm = ScenarioGenerator(seed: scenario.seed ^ 0xCA9A_C177)
         let isDrawn = swarm.random.chance(1, outOf: 5) && given.faults == .swarm
         guard given.throttles ?? isDrawn else { return nil }
         // A new table on demand takes 4,000 writes a second: one is 250 millionths of that.
-        let millionths = min(scenario.workload.rate, 10_000) * swarm.one(of: [60, 250, 1_000])
+        let millionths = min(scenario.workload.rate, 10_000) * swarm.randomElement(of: [60, 250, 1_000])
         let range = CapacityScale.millionthsRange
         return CapacityScale(
             millionths: min(max(UInt32(millionths), range.lowerBound), range.upperBound)
@@ -19,10 +19,10 @@ extension ScenarioGenerator {
     }
 }
 
-extension World {
+extension SimulatedCluster {
     /// Sets the capacity of current and future nodes, as `atoll cluster apply` does.
     func set(capacity: CapacityScale?) {
-        self.adjust = { [adjust = self.adjust] in
+        self.adjustSettings = { [adjust = self.adjustSettings] in
             adjust(&$0)
             $0.capacity = capacity
         }

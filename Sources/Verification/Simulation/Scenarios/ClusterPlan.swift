@@ -32,19 +32,19 @@ public struct ClusterPlan: Equatable, Sendable {
     public var name: String
     public var regions: [Region]
     /// The nodes that may be added later, numbered after those of all regions.
-    public var spares: [Spare] = []
+    public var spares: [SpareNode] = []
     public var replicationFactor = 3
     public var partitionsPerTable = 4
-    public var isHybrid = true
+    public var usesHybridClocks = true
     public var durability: Durability = .process
-    public var streams: Transport = .values
+    public var transport: Transport = .values
     /// The links by source and destination rank, with a region's links between zones on the
     /// diagonal.
     public var links: [[LinkSettings]]
     /// Wall clocks at the start, by node.
     public var clocks: [ClockSetting]
     /// The resolution of wall clocks.
-    public var clockGrain: Nanoseconds = 1
+    public var clockResolution: Nanoseconds = 1
     /// The most that one turn of a node's loop takes; events that come meanwhile share the next.
     public var turnMax: Nanoseconds = 0
     /// The mean duration of a sync with ``Durability/disk``, which varies by up to half.
@@ -71,7 +71,7 @@ public struct ClusterPlan: Equatable, Sendable {
     }
 
     /// Returns a node's clock under faults: the latest setting, plus all node and region offsets.
-    public func clock(of node: Int, under faults: [Fault]) -> ClockSetting {
+    public func clockSetting(of node: Int, under faults: [Fault]) -> ClockSetting {
         var setting = self.clocks[node]
         var steps: Int64 = 0
         for fault in faults {

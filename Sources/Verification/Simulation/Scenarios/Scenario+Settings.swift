@@ -4,12 +4,12 @@ import RaftGroups
 
 /// Derives node settings from a scenario.
 extension Scenario {
-    func configure(_ settings: inout NodeSettings, options: SimulationOptions) {
+    func configureNodeSettings(_ settings: inout NodeSettings, options: SimulationOptions) {
         settings.bug = options.bug
-        settings.splits = self.repartitions?.limits
+        settings.splitLimits = self.repartitions?.limits
         settings.logRetained = self.logRetained
         // Short logs cause many snapshots, and small chunks let faults interrupt them.
-        if self.logRetained < GroupLimits.logRetained {
+        if self.logRetained < RaftGroupLimits.logRetained {
             settings.snapshotChunkBytes = self.snapshotChunkBytes
             // Partitions then also compete for the link to other regions.
             settings.shippedBytesMax = 16 << 10
@@ -20,7 +20,7 @@ extension Scenario {
         let table = self.workload.table
         settings.indexBackfillRecords = Int(clamping: table.backfillRecords)
         settings.pageRecords = Int(clamping: self.workload.multiItem.pageRecords)
-        if let stream = table.stream { settings.shards = stream.limits }
+        if let stream = table.stream { settings.shardLimits = stream.limits }
         if table.stream?.kinesisRejectsOneOf != nil { settings.hasKinesis = true }
         guard let timeToLive = table.timeToLive else { return }
         settings.expiryPeriod = timeToLive.period

@@ -15,13 +15,13 @@ public struct Scenario: Equatable, Sendable {
     /// The time that the cluster has to serve and converge after faults stop.
     public var livenessTimeout: Nanoseconds = .seconds(60)
     /// Entries that logs keep for followers that lag; small, so that snapshots happen.
-    public var logRetained: UInt64 = GroupLimits.logRetained
+    public var logRetained: UInt64 = RaftGroupLimits.logRetained
     /// Whether power may be lost with what was not synced.
     public var losesPower = false
     /// A second table that is repeatedly created and deleted.
     public var churn: TableChurnPlan?
     /// Transfers between accounts, in tables of their own.
-    public var bank: BankPlan?
+    public var bank: BankWorkloadPlan?
     /// Whether clients write and search vectors, in a table of their own.
     public var hasVectors = false
     /// Operators split and merge partitions.
@@ -33,13 +33,13 @@ public struct Scenario: Equatable, Sendable {
     /// The caches that clients use.
     public var caches: CachePlan?
     /// A long timeout whose effect the run waits for.
-    public var watch: PlannedTimeoutProbe?
+    public var timeoutProbe: PlannedTimeoutProbe?
     /// The table is strongly consistent over the cluster's three regions.
     public var strong: StrongTablePlan?
     /// Replicas that operators disassociate from the clients' table.
     public var disassociations: [PlannedDisassociation] = []
     /// The global endpoint that clients use.
-    public var routes: GlobalEndpointPlan?
+    public var globalEndpoint: GlobalEndpointPlan?
 
     public init(seed: UInt64, plan: ClusterPlan, workload: WorkloadPlan, duration: Nanoseconds) {
         self.seed = seed
@@ -62,13 +62,13 @@ extension Scenario {
 /// Only `bug` and `keepsHistory` change what happens.
 public struct SimulationOptions: Sendable {
     /// A bug to inject into the core.
-    public var bug: Bug?
+    public var bug: InjectedBug?
     /// Whether to check invariants after every turn, which is several times slower.
     public var checksInvariants = false
     /// Keeps the history of operations and of what replicas applied.
     public var keepsHistory = true
     /// Only these checks of the history are made; nil for all.
-    public var checks: [Check]?
+    public var checks: [ConsistencyCheck]?
     /// Whether to stop after the fault phase, without healing or checking liveness and convergence.
     public var endsWithFaults = false
     /// The options for adding a ``RunRecording`` to the report, or nil for none.

@@ -17,7 +17,7 @@ extension TablePlan {
             value["stream"] = [
                 "showsFormer": .bool(stream.hasOldImages), "shardAge": .integer(stream.shardAge),
                 "keptFor": stream.keptFor.map { .integer($0) } ?? .null,
-                "callers": stream.callers.map { .array($0.map { .integer($0) }) } ?? .null,
+                "callers": stream.triggerRegions.map { .array($0.map { .integer($0) }) } ?? .null,
                 "poisonsOneOf": stream.poisonsOneOf.map { .integer($0) } ?? .null,
             ]
             if stream.isFiltered { value["stream"]?["isFiltered"] = true }
@@ -33,7 +33,7 @@ extension TablePlan {
         for index in json["indexes"]?.array ?? [] {
             self.indexes.append(try Index(json: index))
         }
-        guard self.hasSortKey || !self.hasLocals else {
+        guard self.hasSortKey || !self.hasLocalIndexes else {
             throw ScenarioError("a local index needs \"sortKey\": true")
         }
         if let stream = json["stream"] {
@@ -42,7 +42,7 @@ extension TablePlan {
                 shardAge: max(1, stream["shardAge"]?.uint64 ?? 4_000_000_000),
                 keptFor: stream["keptFor"]?.uint64
             )
-            self.stream?.callers = stream["callers"]?.array?.compactMap(\.int)
+            self.stream?.triggerRegions = stream["callers"]?.array?.compactMap(\.int)
             self.stream?.poisonsOneOf = stream["poisonsOneOf"]?.uint64.map { max(1, $0) }
             self.stream?.isFiltered = stream["isFiltered"]?.bool ?? false
             self.stream?.kinesisRejectsOneOf = json["kinesisRejectsOneOf"]?.uint64.map {
@@ -83,7 +83,7 @@ extension TablePlan.Index {
     }
 }
 
-extension MultiItemPlan {
+extension MultiItemWorkloadPlan {
     var json: JSONValue {
         [
             "percent": .integer(self.percent), "batchMax": .integer(self.batchMax),
@@ -126,7 +126,7 @@ extension TableChurnPlan {
     }
 }
 
-extension BankPlan {
+extension BankWorkloadPlan {
     var json: JSONValue {
         [
             "seed": .string("\(self.seed)"), "region": .integer(self.region),
@@ -170,11 +170,11 @@ extension RepartitionWorkloadPlan {
             )
         }
         self.init(seed: seed, pause: pause, partitionsMax: partitionsMax)
-        if let limits = json["limits"], limits != .null { self.limits = SplitLimits(json: limits) }
+        if let limits = json["limits"], limits != .null { self.limits = PartitionSplitLimits(json: limits) }
     }
 }
 
-extension SplitLimits {
+extension PartitionSplitLimits {
     fileprivate var json: JSONValue {
         [
             "bytes": .integer(self.bytes), "readUnits": .integer(self.readUnits),

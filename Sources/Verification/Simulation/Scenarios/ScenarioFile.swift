@@ -32,8 +32,8 @@ extension Scenario {
         if !self.disassociations.isEmpty {
             top["disassociations"] = .array(self.disassociations.map(\.json))
         }
-        if let watch = self.watch { top["watch"] = watch.json }
-        if let routes = self.routes { top["routes"] = routes.json }
+        if let watch = self.timeoutProbe { top["watch"] = watch.json }
+        if let routes = self.globalEndpoint { top["routes"] = routes.json }
         if let bank = self.bank { top["bank"] = bank.json }
         if self.hasVectors { top["vectors"] = true }
         return top
@@ -58,7 +58,7 @@ extension Scenario {
             seed: seed,
             plan: cluster,
             workload: try WorkloadPlan(json: workload, regions: regions),
-            duration: try json.number("duration")
+            duration: try json.requireUInt64("duration")
         )
         self.livenessTimeout = json["patience"]?.uint64 ?? self.livenessTimeout
         self.logRetained = json["logRetained"]?.uint64 ?? self.logRetained
@@ -75,14 +75,14 @@ extension Scenario {
         if let plan = json["backups"] {
             self.backups = try BackupPlan(json: plan, regions: regions)
         }
-        if let plan = json["watch"] { self.watch = try PlannedTimeoutProbe(json: plan) }
+        if let plan = json["watch"] { self.timeoutProbe = try PlannedTimeoutProbe(json: plan) }
         if let plan = json["caches"] { self.caches = try CachePlan(json: plan, regions: regions) }
-        if let plan = json["routes"] { self.routes = try GlobalEndpointPlan(json: plan, regions: regions) }
+        if let plan = json["routes"] { self.globalEndpoint = try GlobalEndpointPlan(json: plan, regions: regions) }
         if let plan = json["strong"] { self.strong = try StrongTablePlan(json: plan, regions: regions) }
         if let plans = json["disassociations"] {
-            self.disassociations = try PlannedDisassociation.all(json: plans, in: self)
+            self.disassociations = try PlannedDisassociation.parseList(json: plans, in: self)
         }
-        if let plan = json["bank"] { self.bank = try BankPlan(json: plan, regions: regions) }
+        if let plan = json["bank"] { self.bank = try BankWorkloadPlan(json: plan, regions: regions) }
         for (index, fault) in (json["faults"]?.array ?? []).enumerated() {
             do throws(ScenarioError) {
                 self.faults.append(try PlannedFault(json: fault, cluster))
@@ -97,25 +97,25 @@ extension JSONValue {
     /// The seed, stored as a string because not every JSON parser keeps 64 bits.
     var seed: UInt64? { self["seed"]?.string.flatMap { UInt64($0) } }
 
-    func number(_ name: String) throws(ScenarioError) -> UInt64 {
+    func requireUInt64(_ name: String) throws(ScenarioError) -> UInt64 {
         guard let value = self[name]?.uint64 else {
             throw ScenarioError("\"\(name)\" must be a number")
         }
         return value
     }
 
-    func index(_ name: String, below bound: Int) throws(ScenarioError) -> Int {
+    func requireIndex(_ name: String, below bound: Int) throws(ScenarioError) -> Int {
         guard let value = self[name]?.int, (0..<bound).contains(value) else {
             throw ScenarioError("\"\(name)\" must be a number below \(bound)")
         }
         return value
     }
 
-    fileprivate func signed(_ name: String) -> Int64 {
+    fileprivate func int64OrZero(_ name: String) -> Int64 {
         self[name]?.numberText.flatMap { Int64($0) } ?? 0
     }
 
-    fileprivate func numbers(_ name: String) -> [UInt64] {
+    fileprivate func uint64Array(_ name: String) -> [UInt64] {
         (self[name]?.array ?? []).compactMap(\.uint64)
     }
 }
@@ -148,7 +148,7 @@ extension ClusterPlan.ClockSetting {
     }
 
     fileprivate init(json: JSONValue) {
-        self.init(offset: json.signed("offset"), drift: Int32(clamping: json.signed("drift")))
+        self.init(offset: json.int64OrZero("offset"), drift: Int32(clamping: json.int64OrZero("drift")))
     }
 }
 
@@ -162,12 +162,12 @@ extension ClusterPlan {
             "spares": .array(self.spares.map(\.json)),
             "replicationFactor": .integer(self.replicationFactor),
             "partitionsPerTable": .integer(self.partitionsPerTable),
-            "stamps": .string(self.isHybrid ? "hybrid" : "wall"),
+            "stamps": .string(self.usesHybridClocks ? "hybrid" : "wall"),
             "durability": .string(self.durability.rawValue),
-            "streams": .string(self.streams.rawValue),
+            "streams": .string(self.transport.rawValue),
             "links": .array(self.links.map { row in .array(row.map(\.json)) }),
             "clocks": .array(self.clocks.map(\.json)),
-            "clockGrain": .integer(self.clockGrain), "turnMax": .integer(self.turnMax),
+            "clockGrain": .integer(self.clockResolution), "turnMax": .integer(self.turnMax),
             "syncTime": .integer(self.syncTime), "uptime": .integer(self.uptime),
             "replicationDelay": .integer(self.replicationDelay.delay),
             "replicationJitter": .integer(self.replicationDelay.jitter),
@@ -189,18 +189,18 @@ extension ClusterPlan {
         self.init(name: json["name"]?.string ?? "scenario", regions: [], nodesPerRegion: 0)
         self.regions = regions
         for spare in json["spares"]?.array ?? [] {
-            self.spares.append(try Spare(json: spare, regions: regions.count))
+            self.spares.append(try SpareNode(json: spare, regions: regions.count))
         }
         self.replicationFactor = json["replicationFactor"]?.int ?? self.replicationFactor
         self.partitionsPerTable = json["partitionsPerTable"]?.int ?? self.partitionsPerTable
-        self.isHybrid = json["stamps"]?.string != "wall"
+        self.usesHybridClocks = json["stamps"]?.string != "wall"
         self.durability = json["durability"]?.string.flatMap(Durability.init) ?? .process
-        self.streams = json["streams"]?.string.flatMap(Transport.init) ?? .values
+        self.transport = json["streams"]?.string.flatMap(Transport.init) ?? .values
         self.links = (json["links"]?.array ?? []).map { row in
             (row.array ?? []).map { LinkSettings(json: $0) }
         }
         self.clocks = (json["clocks"]?.array ?? []).map { ClockSetting(json: $0) }
-        self.clockGrain = json["clockGrain"]?.uint64 ?? 1
+        self.clockResolution = json["clockGrain"]?.uint64 ?? 1
         self.turnMax = json["turnMax"]?.uint64 ?? 0
         self.syncTime = json["syncTime"]?.uint64 ?? 0
         self.uptime = json["uptime"]?.uint64 ?? 0
@@ -227,7 +227,7 @@ extension WorkloadPlan {
             "rate": .integer(self.rate), "keys": .integer(self.keys),
             "hotPercent": .integer(self.hotPercent),
             "regions": .array(self.regions.map { .integer($0) }),
-            "clientsPerRegion": .integer(self.clientsPerRegion), "homes": .bool(self.hasHomes),
+            "clientsPerRegion": .integer(self.clientsPerRegion), "homes": .bool(self.keysHaveHomeRegions),
             "attempts": .integer(self.attemptsMax), "timeout": .integer(self.timeout),
             "way": .integer(self.latencyMax), "padding": .integer(self.padding),
         ]
@@ -257,13 +257,13 @@ extension WorkloadPlan {
         }
         if let most = self.operationsMax { value["operationsMax"] = .integer(most) }
         if self.table != TablePlan() { value["table"] = self.table.json }
-        if self.multiItem != MultiItemPlan() { value["wide"] = self.multiItem.json }
+        if self.multiItem != MultiItemWorkloadPlan() { value["wide"] = self.multiItem.json }
         if self.statementPercent > 0 { value["statements"] = .integer(self.statementPercent) }
         return value
     }
 
     fileprivate init(json: JSONValue, regions count: Int) throws(ScenarioError) {
-        let regions = json.numbers("regions").map { Int(clamping: $0) }
+        let regions = json.uint64Array("regions").map { Int(clamping: $0) }
         guard !regions.isEmpty, regions.allSatisfy({ $0 < count }) else {
             throw ScenarioError("the workload's \"regions\" must be numbers below \(count)")
         }
@@ -272,21 +272,21 @@ extension WorkloadPlan {
         self.keys = json["keys"]?.int ?? self.keys
         self.hotPercent = json["hotPercent"]?.uint64 ?? self.hotPercent
         self.clientsPerRegion = json["clientsPerRegion"]?.int ?? self.clientsPerRegion
-        self.hasHomes = json["homes"]?.bool ?? false
+        self.keysHaveHomeRegions = json["homes"]?.bool ?? false
         self.attemptsMax = json["attempts"]?.int ?? 1
         self.timeout = json["timeout"]?.uint64 ?? self.timeout
         self.latencyMax = json["way"]?.uint64 ?? self.latencyMax
         self.padding = json["padding"]?.int ?? 0
-        self.skippedKeys = Set(json.numbers("skippedKeys"))
-        self.skippedOperations = Set(json.numbers("skippedOperations"))
+        self.skippedKeys = Set(json.uint64Array("skippedKeys"))
+        self.skippedOperations = Set(json.uint64Array("skippedOperations"))
         if json["onlyKeys"] != nil {
-            self.onlyKeys = json.numbers("onlyKeys").map { Int(clamping: $0) }
+            self.onlyKeys = json.uint64Array("onlyKeys").map { Int(clamping: $0) }
         }
         if json["onlyOperations"] != nil {
-            self.onlyOperations = json.numbers("onlyOperations").sorted()
+            self.onlyOperations = json.uint64Array("onlyOperations").sorted()
         }
         if json["writers"] != nil {
-            self.writers = json.numbers("writers").map { Int(clamping: $0) }
+            self.writers = json.uint64Array("writers").map { Int(clamping: $0) }
         }
         for move in json["failovers"]?.array ?? [] {
             guard let at = move["at"]?.uint64, let from = move["from"]?.int,
@@ -296,7 +296,7 @@ extension WorkloadPlan {
         }
         self.operationsMax = json["operationsMax"]?.uint64
         if let table = json["table"] { self.table = try TablePlan(json: table) }
-        if let wide = json["wide"] { self.multiItem = MultiItemPlan(json: wide) }
+        if let wide = json["wide"] { self.multiItem = MultiItemWorkloadPlan(json: wide) }
         self.statementPercent = min(100, json["statements"]?.uint64 ?? 0)
         if let mix = json["mix"] {
             self.mix.put = mix["put"]?.uint64 ?? 0
@@ -332,25 +332,25 @@ extension PlannedFault {
         if let targeted = try TargetedFault(name, json: json, regions: regions) {
             fault = .targeted(targeted)
         } else {
-            fault = try Self.fault(json, name, plan)
+            fault = try Self.parseFault(json, kind: name, cluster: plan)
         }
         if let leader = json["leader"] {
-            let region = try leader.index("region", below: regions)
-            fault = .onLeader(region: region, key: try leader.index("key", below: .max), fault)
+            let region = try leader.requireIndex("region", below: regions)
+            fault = .onLeader(region: region, key: try leader.requireIndex("key", below: .max), fault)
         }
-        self.init(at: try json.number("at"), lasts: json["lasts"]?.uint64 ?? 0, fault: fault)
+        self.init(at: try json.requireUInt64("at"), lasts: json["lasts"]?.uint64 ?? 0, fault: fault)
     }
 
-    private static func fault(
+    private static func parseFault(
         _ json: JSONValue,
-        _ kind: String,
-        _ plan: ClusterPlan
+        kind: String,
+        cluster plan: ClusterPlan
     ) throws(ScenarioError) -> Fault {
         func node(_ name: String = "node") throws(ScenarioError) -> Int {
-            try json.index(name, below: plan.nodeCount)
+            try json.requireIndex(name, below: plan.nodeCount)
         }
         func region(_ name: String = "region") throws(ScenarioError) -> Int {
-            try json.index(name, below: plan.regions.count)
+            try json.requireIndex(name, below: plan.regions.count)
         }
         switch kind {
         case "crash": return .crash(node: try node())
@@ -361,19 +361,19 @@ extension PlannedFault {
         case "silence": return .silence(node: try node(), inbound: true, outbound: true)
         case "silence-inbound": return .silence(node: try node(), inbound: true, outbound: false)
         case "silence-outbound": return .silence(node: try node(), inbound: false, outbound: true)
-        case "region-clock": return .regionClock(region: try region(), by: json.signed("by"))
+        case "region-clock": return .regionClock(region: try region(), by: json.int64OrZero("by"))
         case "full-disk": return .fullDisk(node: try node())
         case "broken-disk": return .brokenDisk(node: try node())
         case "region-crash": return .regionCrash(region: try region())
         case "region-isolate": return .regionIsolate(region: try region())
         case "ambush": return .ambush(region: try region())
-        case "nodes": return .nodes(try NodeChange(json: json, plan))
+        case "nodes": return .nodes(try NodeMembershipChange(json: json, plan))
         case "cache":
-            let position = try json.index("place", below: CacheLimits.nodesMax)
+            let position = try json.requireIndex("place", below: CacheLimits.nodesMax)
             return .cache(region: try region(), place: position, try CacheNodeFault(json: json))
-        case "sleep": return .sleep(try json.number("time"))
+        case "sleep": return .sleep(try json.requireUInt64("time"))
         case "reboot":
-            return .reboot(away: try json.number("away"), uptime: try json.number("uptime"))
+            return .reboot(away: try json.requireUInt64("away"), uptime: try json.requireUInt64("uptime"))
         case "deny": return .deny(region: try region())
         case "rejoin": return .rejoin(region: try region())
         case "isolate": return .isolate(node: try node(), inbound: true, outbound: true)
@@ -401,11 +401,11 @@ extension PlannedFault {
             }
             return .endpoint(region: try region(), shape)
         case "clock": return .clock(node: try node(), .init(json: json["clock"] ?? .null))
-        case "clock-step": return .clockStep(node: try node(), by: json.signed("by"))
-        case "slow-disk": return .slowDisk(node: try node(), try json.number("time"))
+        case "clock-step": return .clockStep(node: try node(), by: json.int64OrZero("by"))
+        case "slow-disk": return .slowDisk(node: try node(), try json.requireUInt64("time"))
         case "bit-rot":
-            let space = UInt8(clamping: try json.index("space", below: 5))
-            return .bitRot(node: try node(), space: space, place: try json.number("place"))
+            let space = UInt8(clamping: try json.requireIndex("space", below: 5))
+            return .bitRot(node: try node(), space: space, place: try json.requireUInt64("place"))
         default: throw ScenarioError("unknown fault \"\(kind)\"")
         }
     }
@@ -415,8 +415,8 @@ extension Fault {
     /// The fault's name and parameters in scenario files.
     fileprivate var parts: (name: String, details: JSONValue) {
         func at(_ node: Int) -> JSONValue { ["node": .integer(node)] }
-        func within(_ region: Int) -> JSONValue { ["region": .integer(region)] }
-        func between(_ from: Int, _ to: Int) -> JSONValue {
+        func encodeRegion(_ region: Int) -> JSONValue { ["region": .integer(region)] }
+        func encodeLink(_ from: Int, _ to: Int) -> JSONValue {
             ["from": .integer(from), "to": .integer(to)]
         }
         func name(_ word: String, _ inbound: Bool, _ outbound: Bool) -> String {
@@ -434,11 +434,11 @@ extension Fault {
             return (name("isolate", inbound, outbound), at(node))
         case .silence(let node, let inbound, let outbound):
             return (name("silence", inbound, outbound), at(node))
-        case .regionCrash(let region): return ("region-crash", within(region))
-        case .regionIsolate(let region): return ("region-isolate", within(region))
-        case .deny(let region): return ("deny", within(region))
-        case .rejoin(let region): return ("rejoin", within(region))
-        case .ambush(let region): return ("ambush", within(region))
+        case .regionCrash(let region): return ("region-crash", encodeRegion(region))
+        case .regionIsolate(let region): return ("region-isolate", encodeRegion(region))
+        case .deny(let region): return ("deny", encodeRegion(region))
+        case .rejoin(let region): return ("rejoin", encodeRegion(region))
+        case .ambush(let region): return ("ambush", encodeRegion(region))
         case .nodes(let change): return ("nodes", change.json)
         case .targeted(let fault): return (fault.kind.rawValue, fault.json)
         case .onLeader(_, _, let fault): return fault.parts
@@ -450,17 +450,17 @@ extension Fault {
         case .reboot(let away, let uptime):
             return ("reboot", ["away": .integer(away), "uptime": .integer(uptime)])
         case .endpoint(let region, let shape):
-            var details = within(region)
+            var details = encodeRegion(region)
             details["shape"] = .string(shape.name)
             if case .slow(let latency) = shape { details["latency"] = .integer(latency) }
             if shape == .holding { details["deliversInFlight"] = true }
             return ("endpoint", details)
-        case .cut(let from, let to): return ("cut", between(from, to))
-        case .stall(let from, let to): return ("stall", between(from, to))
-        case .reset(let from, let to): return ("reset", between(from, to))
-        case .regionCut(let from, let to): return ("region-cut", between(from, to))
-        case .regionReset(let from, let to): return ("region-reset", between(from, to))
-        case .pauseReplication(let from, let to): return ("pause-replication", between(from, to))
+        case .cut(let from, let to): return ("cut", encodeLink(from, to))
+        case .stall(let from, let to): return ("stall", encodeLink(from, to))
+        case .reset(let from, let to): return ("reset", encodeLink(from, to))
+        case .regionCut(let from, let to): return ("region-cut", encodeLink(from, to))
+        case .regionReset(let from, let to): return ("region-reset", encodeLink(from, to))
+        case .pauseReplication(let from, let to): return ("pause-replication", encodeLink(from, to))
         case .regionClock(let region, let by):
             return ("region-clock", ["region": .integer(region), "by": .integer(by)])
         case .link(let from, let to, let settings):

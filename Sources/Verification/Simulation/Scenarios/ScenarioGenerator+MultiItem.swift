@@ -3,9 +3,9 @@ import Primitives
 /// Generates the shares of PartiQL and multi-item requests.
 extension ScenarioGenerator {
     /// Returns the percentage of PartiQL requests, which is nonzero for one seed in three.
-    mutating func statementPercent(_ requests: Requests) -> UInt64 {
+    mutating func randomPartiQLPercent(_ requests: RequestKinds) -> UInt64 {
         let isDrawn = self.random.chance(1, outOf: 3)
-        let percent: UInt64 = self.one(of: [10, 50, 100])
+        let percent: UInt64 = self.randomElement(of: [10, 50, 100])
         switch requests {
         case .single, .wide, .transactions: return 0
         case .swarm: return isDrawn ? percent : 0
@@ -14,11 +14,11 @@ extension ScenarioGenerator {
     }
 
     /// Enables multi-item requests for half of the seeds.
-    mutating func multiItemPlan(_ given: Requests) -> MultiItemPlan {
-        var plan = MultiItemPlan()
+    mutating func generateMultiItemPlan(_ given: RequestKinds) -> MultiItemWorkloadPlan {
+        var plan = MultiItemWorkloadPlan()
         let isOn = self.random.chance(1, outOf: 2) || given == .wide || given == .statements
         guard isOn, given != .single, given != .transactions else { return plan }
-        plan.percent = self.one(of: [5, 20, 60])
+        plan.percent = self.randomElement(of: [5, 20, 60])
         plan.batchMax = self.logUniform(2, 25)
         plan.limitMax = self.logUniform(1, 12)
         if self.random.chance(1, outOf: 2) { plan.pageRecords = self.logUniform(1, 64) }

@@ -3,16 +3,16 @@ import Primitives
 /// Generates the table's indexes, TTL and stream.
 extension ScenarioGenerator {
     /// Adds indexes for two seeds in five, TTL for one in four, and a stream for one in three.
-    mutating func tablePlan(_ given: Tables, _ duration: Nanoseconds) -> TablePlan {
+    mutating func generateTablePlan(_ given: TableFeatures, duration: Nanoseconds) -> TablePlan {
         var plan = TablePlan()
         guard given == .swarm || given == .full else { return plan }
         let hasIndexes = self.random.chance(2, outOf: 5) || given == .full
         let expires = self.random.chance(1, outOf: 4) || given == .full
-        if hasIndexes { self.drawIndexes(duration, into: &plan) }
+        if hasIndexes { self.addRandomIndexes(duration: duration, to: &plan) }
         if expires {
             plan.timeToLive = .init(
                 period: self.logUniform(200_000_000, 3_000_000_000),
-                percent: self.one(of: [10, 20, 40])
+                percent: self.randomElement(of: [10, 20, 40])
             )
         }
         if self.random.chance(1, outOf: 3) || given == .full {
@@ -26,34 +26,34 @@ extension ScenarioGenerator {
         return plan
     }
 
-    private mutating func drawIndexes(_ duration: Nanoseconds, into plan: inout TablePlan) {
+    private mutating func addRandomIndexes(duration: Nanoseconds, to plan: inout TablePlan) {
         for kind in IndexKind.allCases where self.random.chance(1, outOf: 2) {
-            plan.indexes.append(self.index(kind))
+            plan.indexes.append(self.randomIndex(kind))
         }
-        if plan.indexes.isEmpty { plan.indexes.append(self.index(.group)) }
-        plan.hasSortKey = plan.hasLocals || self.random.chance(1, outOf: 2)
+        if plan.indexes.isEmpty { plan.indexes.append(self.randomIndex(.group)) }
+        plan.hasSortKey = plan.hasLocalIndexes || self.random.chance(1, outOf: 2)
         if self.random.chance(3, outOf: 4) { plan.backfillRecords = self.logUniform(1, 16) }
-        self.drawIndexChanges(duration, into: &plan)
+        self.addIndexChanges(duration: duration, to: &plan)
     }
 
-    private mutating func index(_ kind: IndexKind) -> TablePlan.Index {
-        TablePlan.Index(kind, self.one(of: TablePlan.Projection.allCases))
+    private mutating func randomIndex(_ kind: IndexKind) -> TablePlan.Index {
+        TablePlan.Index(kind, self.randomElement(of: TablePlan.Projection.allCases))
     }
 
     /// Schedules global indexes to be created, dropped and re-created under load.
-    private mutating func drawIndexChanges(_ duration: Nanoseconds, into plan: inout TablePlan) {
+    private mutating func addIndexChanges(duration: Nanoseconds, to plan: inout TablePlan) {
         for position in plan.indexes.indices where !plan.indexes[position].kind.isLocal {
             var at: Nanoseconds = 0
             if self.random.chance(1, outOf: 2) {
-                at = self.random.below(duration * 3 / 4)
+                at = self.random.next(below: duration * 3 / 4)
                 plan.indexes[position].createdAt = at
             }
             guard self.random.chance(1, outOf: 3) else { continue }
-            at += self.random.below(duration / 2)
+            at += self.random.next(below: duration / 2)
             plan.indexes[position].droppedAt = at
             guard self.random.chance(1, outOf: 2) else { continue }
-            var again = self.index(plan.indexes[position].kind)
-            again.createdAt = at + self.random.below(duration / 4)
+            var again = self.randomIndex(plan.indexes[position].kind)
+            again.createdAt = at + self.random.next(below: duration / 4)
             plan.indexes.append(again)
         }
     }

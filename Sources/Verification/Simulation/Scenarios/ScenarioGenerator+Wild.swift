@@ -2,22 +2,22 @@ import Primitives
 
 /// Generates wild seeds, which use the full range of sizes instead of only those that run quickly.
 extension ScenarioGenerator {
-    mutating func wildPlan() -> ClusterPlan {
-        let regions = self.one(of: [1, 2, 2, 2, 3, 3, 4, 6, 10])
-        let nodes = self.one(of: regions > 4 ? [1, 1, 3] : [1, 2, 3, 3, 4, 5, 7])
-        var plan = self.plan(regions: regions, nodes: nodes)
-        plan.replicationFactor = min(nodes, self.one(of: [1, 2, 3, 3, 3, 4, 5, 7]))
-        plan.partitionsPerTable = self.one(of: [1, 2, 3, 4, 7, 16])
+    mutating func generateExtremeCluster() -> ClusterPlan {
+        let regions = self.randomElement(of: [1, 2, 2, 2, 3, 3, 4, 6, 10])
+        let nodes = self.randomElement(of: regions > 4 ? [1, 1, 3] : [1, 2, 3, 3, 4, 5, 7])
+        var plan = self.generateCluster(regions: regions, nodes: nodes)
+        plan.replicationFactor = min(nodes, self.randomElement(of: [1, 2, 3, 3, 3, 4, 5, 7]))
+        plan.partitionsPerTable = self.randomElement(of: [1, 2, 3, 4, 7, 16])
         if self.random.chance(1, outOf: 4) {
             let delay = self.logUniform(.milliseconds(10), .seconds(3))
-            plan.replicationDelay = ReplicationDelay(delay: delay, jitter: self.random.below(delay))
+            plan.replicationDelay = ReplicationDelay(delay: delay, jitter: self.random.next(below: delay))
         }
         return plan
     }
 
     /// Many requests, many keys or large items, and the faults that other seeds lack.
-    mutating func addExtremes(_ scenario: inout Scenario, _ given: Overrides) {
-        switch self.random.below(4) {
+    mutating func addExtremeSettings(to scenario: inout Scenario, overrides given: Overrides) {
+        switch self.random.next(below: 4) {
         case 0:
             scenario.workload.rate = given.rate ?? self.logUniform(400, 1_000)
             scenario.workload.clientsPerRegion = 64
@@ -25,7 +25,7 @@ extension ScenarioGenerator {
         case 2 where given.rate == nil:
             // A few such items fill an entry, a batch or a page, and slow links would never catch
             // up. An item and its local index entry share one size limit.
-            let largest: UInt64 = scenario.workload.table.hasLocals ? 190_000 : 390_000
+            let largest: UInt64 = scenario.workload.table.hasLocalIndexes ? 190_000 : 390_000
             scenario.workload.padding = Int(self.logUniform(50_000, largest))
             scenario.workload.rate = self.logUniform(2, 12)
             scenario.plan.removeBandwidthLimits()
@@ -33,7 +33,7 @@ extension ScenarioGenerator {
         }
         guard given.faults == .swarm else { return }
         for kind in FaultKind.wild where self.random.chance(1, outOf: 2) {
-            let faults = self.faults([kind], scenario)
+            let faults = self.generateFaults([kind], for: scenario)
             // Thin out faults that affect all nodes, or they would leave no time for anything else.
             let every = kind == .ambush ? 1 : faults.count / 4 + 1
             scenario.faults += stride(from: 0, to: faults.count, by: every).map { faults[$0] }
@@ -41,10 +41,10 @@ extension ScenarioGenerator {
     }
 
     /// Pauses replication around half of the reboots, so that a backlog spans the reboot.
-    mutating func holdChangesOverReboots(_ scenario: inout Scenario, _ faults: Faults) {
+    mutating func pauseReplicationAtReboots(in scenario: inout Scenario, faults: FaultSelection) {
         if case .kinds(let kinds) = faults, !kinds.contains(.replication) { return }
         for reboot in scenario.faults where reboot.fault.kind == .reboot {
-            guard let (from, to) = self.regionPair(scenario.plan), self.random.chance(1, outOf: 2)
+            guard let (from, to) = self.randomRegionPair(in: scenario.plan), self.random.chance(1, outOf: 2)
             else { continue }
             let before = min(reboot.at, self.logUniform(.milliseconds(500), .seconds(5)))
             scenario.faults.append(
@@ -58,14 +58,14 @@ extension ScenarioGenerator {
     }
 
     /// Returns up to a day, or in one case of three up to three days, to exceed one-day retention.
-    mutating func offlineDuration() -> Nanoseconds {
+    mutating func randomOfflineDuration() -> Nanoseconds {
         let day = Nanoseconds.seconds(24 * 3_600)
         return self.random.chance(1, outOf: 3)
             ? self.logUniform(day, 3 * day) : self.logUniform(.seconds(1), day)
     }
 
     /// Returns an uptime between a second and ten weeks.
-    mutating func uptime() -> Nanoseconds { self.logUniform(.seconds(1), .seconds(70 * 24 * 3_600)) }
+    mutating func randomUptime() -> Nanoseconds { self.logUniform(.seconds(1), .seconds(70 * 24 * 3_600)) }
 }
 
 extension Scenario {

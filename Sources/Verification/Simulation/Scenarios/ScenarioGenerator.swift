@@ -13,16 +13,16 @@ public struct ScenarioGenerator: Sendable {
         /// The percentage of operations that are reads, half of them strong.
         public var readPercent: UInt64?
         public var duration: Nanoseconds = .seconds(60)
-        public var faults = Faults.swarm
-        public var tables = Tables.swarm
-        public var requests = Requests.swarm
+        public var faults = FaultSelection.swarm
+        public var tables = TableFeatures.swarm
+        public var requests = RequestKinds.swarm
         /// Sizes and faults are drawn from wider ranges.
         public var isWild = false
-        /// Whether partitions are split and merged; nil: in some seeds.
+        /// Whether partitions are split and merged, or nil to decide by seed.
         public var repartitions: Bool?
-        /// Whether capacity runs out; nil: in some seeds.
+        /// Whether capacity runs out, or nil to decide by seed.
         public var throttles: Bool?
-        /// Whether tables are archived and restored; nil: in some seeds.
+        /// Whether tables are archived and restored, or nil to decide by seed.
         public var archives: Bool?
         /// Whether the nodes run in immediate mode.
         public var isImmediate = false
@@ -30,10 +30,10 @@ public struct ScenarioGenerator: Sendable {
         public var hasVectors = false
         /// Whether clients use caches, which selecting cache faults also enables.
         public var caches = false
-        /// Whether the table is an MRSC table, in which case `plan` must have three regions.
+        /// Whether the table is an MRSC table, in which case `generateCluster` must have three regions.
         public var isStrong = false
         /// Regions lose their permission to replicate, and get it back in time.
-        public var denies = false
+        public var deniesReplication = false
         /// Operators disassociate one or two replicas of an MREC table.
         public var disassociates = false
         /// Adds every kind of ``TargetedFault`` to the other faults.
@@ -45,7 +45,7 @@ public struct ScenarioGenerator: Sendable {
     }
 
     /// The table features to generate.
-    public enum Tables: String, CaseIterable, Sendable {
+    public enum TableFeatures: String, CaseIterable, Sendable {
         /// No indexes, TTL or stream.
         case plain
         /// Indexes in some seeds, a time to live in some.
@@ -61,7 +61,7 @@ public struct ScenarioGenerator: Sendable {
     }
 
     /// The kinds of request that clients send.
-    public enum Requests: String, CaseIterable, Sendable {
+    public enum RequestKinds: String, CaseIterable, Sendable {
         /// One item at a time.
         case single
         /// Several items in some seeds: batches, queries and scans.
@@ -75,7 +75,7 @@ public struct ScenarioGenerator: Sendable {
     }
 
     /// The kinds of fault to inject.
-    public enum Faults: Equatable, Sendable {
+    public enum FaultSelection: Equatable, Sendable {
         case none
         /// A random subset of the kinds that are not opt-in.
         case swarm
@@ -87,68 +87,68 @@ public struct ScenarioGenerator: Sendable {
 
     init(seed: UInt64) { self.random = SplitMix64(seed: seed) }
 
-    public static func scenario(seed: UInt64, _ given: Overrides) -> Scenario {
+    public static func makeScenario(seed: UInt64, overrides given: Overrides) -> Scenario {
         var swarm = ScenarioGenerator(seed: seed ^ 0x5EED_0F57_A7E5)
-        return swarm.generate(seed, given)
+        return swarm.generate(seed: seed, overrides: given)
     }
 
-    private mutating func generate(_ seed: UInt64, _ given: Overrides) -> Scenario {
+    private mutating func generate(seed: UInt64, overrides given: Overrides) -> Scenario {
         // Every concern draws from a generator of its own.
         var plans = self.fork()
         var loads = self.fork()
         var faults = self.fork()
         var bends = ScenarioGenerator(seed: seed ^ 0x517A_7104)
-        let situation = bends.stressPattern(given)
+        let situation = bends.chooseStressPattern(given)
         let plan =
-            given.plan ?? situation.map { plans.plan(for: $0) }
+            given.plan ?? situation.map { plans.generateCluster(for: $0) }
             ?? (given.isStrong
-                ? plans.strongPlan() : given.isWild ? plans.wildPlan() : plans.plan())
+                ? plans.generateMRSCCluster() : given.isWild ? plans.generateExtremeCluster() : plans.generateCluster())
         var scenario = Scenario(
             seed: seed,
             plan: plan,
-            workload: loads.workload(plan, given),
+            workload: loads.generateWorkload(for: plan, overrides: given),
             duration: given.duration
         )
         if loads.random.chance(1, outOf: 2) {
-            scenario.logRetained = 20 + loads.random.below(400)
+            scenario.logRetained = 20 + loads.random.next(below: 400)
         }
-        var kinds = faults.faultKinds(given.faults)
+        var kinds = faults.chooseFaultKinds(given.faults)
         // Power loss is allowed if every turn is synced, because no acknowledged data can be lost.
         if plan.durability == .disk, given.faults == .swarm, faults.random.chance(1, outOf: 2) {
             kinds.append(.power)
         }
         scenario.losesPower = kinds.contains(.power)
-        scenario.faults = faults.faults(kinds, scenario)
+        scenario.faults = faults.generateFaults(kinds, for: scenario)
         // These are drawn last and in a fixed order, so that they do not shift earlier draws.
         var tables = self.fork()
-        scenario.workload.table = tables.tablePlan(given.tables, given.duration)
+        scenario.workload.table = tables.generateTablePlan(given.tables, duration: given.duration)
         var wide = self.fork()
-        scenario.workload.multiItem = wide.multiItemPlan(given.requests)
+        scenario.workload.multiItem = wide.generateMultiItemPlan(given.requests)
         var churn = self.fork()
-        scenario.churn = churn.churn(given.tables)
+        scenario.churn = churn.generateChurnPlan(given.tables)
         var late = self.fork()
-        if given.faults == .swarm { scenario.faults += late.extraFaults(scenario) }
+        if given.faults == .swarm { scenario.faults += late.generateExtraFaults(scenario) }
         var bank = self.fork()
-        scenario.bank = bank.bank(given.requests, plan)
+        scenario.bank = bank.generateBankPlan(requests: given.requests, cluster: plan)
         scenario.hasVectors = given.hasVectors
-        scenario.workload.multiItem.transactPercent = bank.transactPercent(given.requests)
+        scenario.workload.multiItem.transactPercent = bank.randomTransactionPercent(given.requests)
         var texts = self.fork()
-        scenario.workload.statementPercent = texts.statementPercent(given.requests)
+        scenario.workload.statementPercent = texts.randomPartiQLPercent(given.requests)
         var wild = self.fork()
-        if given.isWild { wild.addExtremes(&scenario, given) }
-        if let situation { bends.bias(&scenario, toward: situation, given) }
-        Self.addNodeChanges(&scenario, given)
-        wild.holdChangesOverReboots(&scenario, given.faults)
-        if situation == nil { scenario.repartitions = Self.repartitionPlan(seed: seed, given) }
-        if situation == nil { scenario.capacity = Self.capacity(scenario, given) }
+        if given.isWild { wild.addExtremeSettings(to: &scenario, overrides: given) }
+        if let situation { bends.biasScenario(&scenario, toward: situation, overrides: given) }
+        Self.addNodeChanges(to: &scenario, overrides: given)
+        wild.pauseReplicationAtReboots(in: &scenario, faults: given.faults)
+        if situation == nil { scenario.repartitions = Self.generateRepartitionPlan(seed: seed, overrides: given) }
+        if situation == nil { scenario.capacity = Self.randomCapacityLimit(for: scenario, overrides: given) }
         if situation == nil || given.archives == true {
-            scenario.backups = Self.backups(scenario, given)
+            scenario.backups = Self.generateBackupPlan(for: scenario, overrides: given)
         }
-        Self.makeStrong(&scenario, given)
-        Self.addCaches(&scenario, given)
-        Self.addReplicationDenials(&scenario, given)
-        Self.addTargetedFaults(&scenario, given)
-        Self.addDisassociations(&scenario, given)
+        Self.convertToMRSC(&scenario, overrides: given)
+        Self.addCaches(to: &scenario, overrides: given)
+        Self.addReplicationDenials(to: &scenario, overrides: given)
+        Self.addTargetedFaults(to: &scenario, overrides: given)
+        Self.addDisassociations(to: &scenario, overrides: given)
         if given.isImmediate { scenario.plan.isImmediate = true }
         scenario.adjustSleepsAndReboots()
         return scenario
@@ -158,56 +158,56 @@ public struct ScenarioGenerator: Sendable {
 
     private mutating func fork() -> ScenarioGenerator { ScenarioGenerator(seed: self.random.next()) }
 
-    mutating func one<Element>(of choices: [Element]) -> Element {
-        self.random.one(of: choices)
+    mutating func randomElement<Element>(of choices: [Element]) -> Element {
+        self.random.pick(from: choices)
     }
 
     /// Returns a value in the range, with each power of two equally likely.
     mutating func logUniform(_ low: Nanoseconds, _ high: Nanoseconds) -> Nanoseconds {
         var doublings: UInt64 = 0
         while low << (doublings + 1) <= high { doublings += 1 }
-        let base = low << self.random.below(doublings + 1)
-        return min(high, base + self.random.below(base))
+        let base = low << self.random.next(below: doublings + 1)
+        return min(high, base + self.random.next(below: base))
     }
 
     private mutating func randomSigned(_ limit: UInt64) -> Int64 {
-        Int64(self.random.below(2 * limit + 1)) - Int64(limit)
+        Int64(self.random.next(below: 2 * limit + 1)) - Int64(limit)
     }
 
     // MARK: Cluster
 
-    private mutating func plan() -> ClusterPlan {
-        let regions = self.one(of: [1, 2, 2, 2, 3, 3, 3, 4])
-        return self.plan(regions: regions, nodes: self.one(of: [3, 3, 3, 3, 4, 5]))
+    private mutating func generateCluster() -> ClusterPlan {
+        let regions = self.randomElement(of: [1, 2, 2, 2, 3, 3, 3, 4])
+        return self.generateCluster(regions: regions, nodes: self.randomElement(of: [3, 3, 3, 3, 4, 5]))
     }
 
-    mutating func plan(regions: Int, nodes: Int) -> ClusterPlan {
+    mutating func generateCluster(regions: Int, nodes: Int) -> ClusterPlan {
         var plan = ClusterPlan(
             name: "drawn",
             regions: Array(ClusterPlan.regionNames.prefix(regions)),
             nodesPerRegion: nodes
         )
-        plan.partitionsPerTable = self.one(of: [1, 2, 2, 4])
-        plan.isHybrid = !self.random.chance(1, outOf: 8)
-        plan.durability = self.one(of: ClusterPlan.Durability.allCases)
-        plan.streams = self.random.chance(1, outOf: 4) ? .bytes : .values
+        plan.partitionsPerTable = self.randomElement(of: [1, 2, 2, 4])
+        plan.usesHybridClocks = !self.random.chance(1, outOf: 8)
+        plan.durability = self.randomElement(of: ClusterPlan.Durability.allCases)
+        plan.transport = self.random.chance(1, outOf: 4) ? .bytes : .values
         if self.random.chance(3, outOf: 5) { plan.turnMax = self.logUniform(2_000, 500_000) }
         if plan.durability == .disk { plan.syncTime = self.logUniform(20_000, 4_000_000) }
         for from in 0..<regions {
-            for to in 0..<regions { plan.links[from][to] = self.link(from == to, plan.streams) }
+            for to in 0..<regions { plan.links[from][to] = self.randomLink(isIntraRegion: from == to, transport: plan.transport) }
         }
-        self.drawClocks(&plan)
+        self.randomizeClocks(&plan)
         return plan
     }
 
-    private mutating func link(_ isNear: Bool, _ streams: ClusterPlan.Transport) -> LinkSettings {
+    private mutating func randomLink(isIntraRegion isNear: Bool, transport streams: ClusterPlan.Transport) -> LinkSettings {
         var link = LinkSettings()
         link.latency = isNear ? self.logUniform(50_000, 2_000_000) : self.logUniform(2_000_000, 150_000_000)
         if self.random.chance(1, outOf: 2) {
-            link.jitter = self.random.below(link.latency / 2 + 1)
+            link.jitter = self.random.next(below: link.latency / 2 + 1)
         }
         if !isNear, self.random.chance(1, outOf: 4) {
-            link.lossPerMillion = UInt32(self.random.below(5_000))
+            link.lossPerMillion = UInt32(self.random.next(below: 5_000))
         }
         if !isNear, streams == .bytes, self.random.chance(1, outOf: 3) {
             link.bandwidth = self.logUniform(200_000, 20_000_000)
@@ -215,9 +215,9 @@ public struct ScenarioGenerator: Sendable {
         return link
     }
 
-    private mutating func drawClocks(_ plan: inout ClusterPlan) {
+    private mutating func randomizeClocks(_ plan: inout ClusterPlan) {
         if self.random.chance(1, outOf: 4) {
-            plan.clockGrain = self.one(of: [1_000_000, 10_000_000])
+            plan.clockResolution = self.randomElement(of: [1_000_000, 10_000_000])
         }
         guard self.random.chance(1, outOf: 2) else { return }
         let offsetMax = self.logUniform(100_000, 2_000_000_000)
@@ -230,30 +230,30 @@ public struct ScenarioGenerator: Sendable {
 
     // MARK: Workload
 
-    private mutating func workload(_ plan: ClusterPlan, _ given: Overrides) -> WorkloadPlan {
+    private mutating func generateWorkload(for plan: ClusterPlan, overrides given: Overrides) -> WorkloadPlan {
         var regions = Array(plan.regions.indices)
         if regions.count > 1, self.random.chance(1, outOf: 3) {
-            regions = [self.one(of: regions)]
+            regions = [self.randomElement(of: regions)]
         } else if regions.count > 2, self.random.chance(1, outOf: 2) {
-            regions.remove(at: self.random.number(below: regions.count))
+            regions.remove(at: self.random.nextInt(below: regions.count))
         }
         var load = WorkloadPlan(regions: regions)
         let rate = self.logUniform(20, 400)
         load.rate = given.rate ?? rate
         load.keys = Int(self.logUniform(3, 120))
-        load.hotPercent = self.one(of: [0, 30, 60, 90])
-        load.hasHomes = self.random.chance(1, outOf: 2)
+        load.hotPercent = self.randomElement(of: [0, 30, 60, 90])
+        load.keysHaveHomeRegions = self.random.chance(1, outOf: 2)
         load.clientsPerRegion = Int(self.logUniform(4, 32))
-        load.attemptsMax = self.one(of: [1, 1, 3])
+        load.attemptsMax = self.randomElement(of: [1, 1, 3])
         load.timeout = self.logUniform(300_000_000, 10_000_000_000)
         load.latencyMax = self.logUniform(10_000, 4_000_000)
         load.padding = self.random.chance(1, outOf: 4) ? Int(self.logUniform(100, 4_000)) : 0
-        load.mix.put = self.random.below(40)
-        load.mix.update = self.random.below(30)
-        load.mix.conditionalPut = self.random.below(40)
-        load.mix.delete = self.random.below(20)
-        load.mix.strongGet = 5 + self.random.below(40)
-        load.mix.eventualGet = self.random.below(40)
+        load.mix.put = self.random.next(below: 40)
+        load.mix.update = self.random.next(below: 30)
+        load.mix.conditionalPut = self.random.next(below: 40)
+        load.mix.delete = self.random.next(below: 20)
+        load.mix.strongGet = 5 + self.random.next(below: 40)
+        load.mix.eventualGet = self.random.next(below: 40)
         if let percent = given.readPercent {
             let writes = 100 - percent
             load.mix.put = writes * 2
@@ -272,7 +272,7 @@ public struct ScenarioGenerator: Sendable {
 
     // MARK: Faults
 
-    private mutating func faultKinds(_ faults: Faults) -> [FaultKind] {
+    private mutating func chooseFaultKinds(_ faults: FaultSelection) -> [FaultKind] {
         switch faults {
         case .none: return []
         case .kinds(let kinds): return kinds
@@ -288,116 +288,116 @@ public struct ScenarioGenerator: Sendable {
         }
     }
 
-    mutating func faults(_ kinds: [FaultKind], _ scenario: Scenario) -> [PlannedFault] {
+    mutating func generateFaults(_ kinds: [FaultKind], for scenario: Scenario) -> [PlannedFault] {
         guard !kinds.isEmpty else { return [] }
         let gap = self.logUniform(300_000_000, 15_000_000_000)
         let longest = self.logUniform(1_000_000_000, 20_000_000_000)
         var planned: [PlannedFault] = []
-        var at = self.random.below(gap)
+        var at = self.random.next(below: gap)
         while at < scenario.duration, planned.count < 2_000 {
             let lasts = self.logUniform(20_000_000, longest)
-            if let fault = self.fault(self.one(of: kinds), scenario) {
+            if let fault = self.randomFault(self.randomElement(of: kinds), for: scenario) {
                 let span = fault.isInstant ? 0 : lasts
                 planned.append(PlannedFault(at: at, lasts: span, fault: fault))
             }
-            at += 1 + self.random.below(2 * gap)
+            at += 1 + self.random.next(below: 2 * gap)
         }
         return planned
     }
 
     /// Adds faults of the kinds in ``FaultKind/drawnLast`` for one seed in three.
-    private mutating func extraFaults(_ scenario: Scenario) -> [PlannedFault] {
+    private mutating func generateExtraFaults(_ scenario: Scenario) -> [PlannedFault] {
         guard self.random.chance(1, outOf: 3) else { return [] }
         let kinds = FaultKind.drawnLast.filter { _ in self.random.chance(1, outOf: 2) }
-        return self.faults(kinds.isEmpty ? [self.one(of: FaultKind.drawnLast)] : kinds, scenario)
+        return self.generateFaults(kinds.isEmpty ? [self.randomElement(of: FaultKind.drawnLast)] : kinds, for: scenario)
     }
 
-    mutating func node(_ plan: ClusterPlan) -> Int { self.random.number(below: plan.nodeCount) }
+    mutating func randomNode(in plan: ClusterPlan) -> Int { self.random.nextInt(below: plan.nodeCount) }
 
-    mutating func region(_ plan: ClusterPlan) -> Int {
-        self.random.number(below: plan.regions.count)
+    mutating func randomRegion(in plan: ClusterPlan) -> Int {
+        self.random.nextInt(below: plan.regions.count)
     }
 
-    private mutating func nodePair(_ plan: ClusterPlan) -> (Int, Int) {
-        let from = self.node(plan)
+    private mutating func randomNodePair(in plan: ClusterPlan) -> (Int, Int) {
+        let from = self.randomNode(in: plan)
         let mates = plan.nodes(in: plan.regionOfNode[from]).filter { $0 != from }
         // Mostly inside a region.
-        if !mates.isEmpty, self.random.chance(3, outOf: 4) { return (from, self.one(of: mates)) }
-        let to = self.node(plan)
+        if !mates.isEmpty, self.random.chance(3, outOf: 4) { return (from, self.randomElement(of: mates)) }
+        let to = self.randomNode(in: plan)
         return (from, to == from ? (from + 1) % plan.nodeCount : to)
     }
 
-    mutating func regionPair(_ plan: ClusterPlan) -> (Int, Int)? {
+    mutating func randomRegionPair(in plan: ClusterPlan) -> (Int, Int)? {
         guard plan.regions.count > 1 else { return nil }
-        let from = self.region(plan)
-        let step = 1 + self.random.number(below: plan.regions.count - 1)
+        let from = self.randomRegion(in: plan)
+        let step = 1 + self.random.nextInt(below: plan.regions.count - 1)
         return (from, (from + step) % plan.regions.count)
     }
 
     /// One fault of a kind; nil where the cluster has nothing that could break like that.
-    private mutating func fault(_ kind: FaultKind, _ scenario: Scenario) -> Fault? {
+    private mutating func randomFault(_ kind: FaultKind, for scenario: Scenario) -> Fault? {
         let plan = scenario.plan
         switch kind {
-        case .crash: return .crash(node: self.node(plan))
-        case .power: return .powerLoss(node: self.node(plan))
-        case .freeze: return .freeze(node: self.node(plan))
-        case .diskLoss: return .diskLoss(node: self.node(plan))
-        case .region: return .regionCrash(region: self.region(plan))
+        case .crash: return .crash(node: self.randomNode(in: plan))
+        case .power: return .powerLoss(node: self.randomNode(in: plan))
+        case .freeze: return .freeze(node: self.randomNode(in: plan))
+        case .diskLoss: return .diskLoss(node: self.randomNode(in: plan))
+        case .region: return .regionCrash(region: self.randomRegion(in: plan))
         case .partition:
-            let node = self.node(plan)
+            let node = self.randomNode(in: plan)
             // Both ways, one of them, or a single link.
-            let direction = self.random.below(4)
+            let direction = self.random.next(below: 4)
             guard direction == 3 else {
                 return .isolate(node: node, inbound: direction != 2, outbound: direction != 1)
             }
-            let (from, to) = self.nodePair(plan)
+            let (from, to) = self.randomNodePair(in: plan)
             return .cut(from: from, to: to)
         case .regionCut:
-            guard let (from, to) = self.regionPair(plan) else { return nil }
+            guard let (from, to) = self.randomRegionPair(in: plan) else { return nil }
             return self.random.chance(1, outOf: 3)
                 ? .regionIsolate(region: from) : .regionCut(from: from, to: to)
         case .stall:
-            let (from, to) = self.nodePair(plan)
+            let (from, to) = self.randomNodePair(in: plan)
             return .stall(from: from, to: to)
         case .reset:
-            let (from, to) = self.nodePair(plan)
-            guard let (one, other) = self.regionPair(plan), self.random.chance(1, outOf: 2) else {
+            let (from, to) = self.randomNodePair(in: plan)
+            guard let (one, other) = self.randomRegionPair(in: plan), self.random.chance(1, outOf: 2) else {
                 return .reset(from: from, to: to)
             }
             return .regionReset(from: one, to: other)
         case .slow, .clock, .slowDisk, .fullDisk, .bitRot, .replication, .rejoin:
-            return self.otherFault(kind, scenario)
-        case .wipe: return .wipe(node: self.node(plan))
-        case .ambush: return .ambush(region: self.region(plan))
+            return self.randomDegradationFault(kind, for: scenario)
+        case .wipe: return .wipe(node: self.randomNode(in: plan))
+        case .ambush: return .ambush(region: self.randomRegion(in: plan))
         // Node changes are drawn separately, because each depends on the earlier ones.
         case .nodes: return nil
         // `addCaches` draws these.
         case .cache: return nil
         // `addTargetedFaults` draws these.
         case .request, .keyPause, .indexPause, .streamPause, .deliver: return nil
-        case .sleep: return .sleep(self.offlineDuration())
-        case .reboot: return .reboot(away: self.offlineDuration(), uptime: self.uptime())
+        case .sleep: return .sleep(self.randomOfflineDuration())
+        case .reboot: return .reboot(away: self.randomOfflineDuration(), uptime: self.randomUptime())
         case .silence:
-            let node = self.node(plan)
-            let direction = self.random.below(3)
+            let node = self.randomNode(in: plan)
+            let direction = self.random.next(below: 3)
             return .silence(node: node, inbound: direction != 1, outbound: direction != 0)
         case .regionClock:
-            let region = self.region(plan)
+            let region = self.randomRegion(in: plan)
             // A second or a week, ahead as often as behind.
             return .regionClock(region: region, by: self.randomSigned(self.logUniform(1 << 30, 1 << 49)))
         case .endpoint:
-            let region = self.region(plan)
+            let region = self.randomRegion(in: plan)
             let delay = self.logUniform(1_000_000, 2_000_000_000)
             let shapes: [SimulatedEndpointFault] = [.reject, .silent, .holding, .errors, .slow(delay)]
-            return .endpoint(region: region, self.one(of: shapes))
+            return .endpoint(region: region, self.randomElement(of: shapes))
         }
     }
 
-    private mutating func otherFault(_ kind: FaultKind, _ scenario: Scenario) -> Fault? {
+    private mutating func randomDegradationFault(_ kind: FaultKind, for scenario: Scenario) -> Fault? {
         let plan = scenario.plan
-        let node = self.node(plan)
+        let node = self.randomNode(in: plan)
         switch kind {
-        case .slow: return self.slowLink(plan)
+        case .slow: return self.randomSlowLinkFault(in: plan)
         case .clock:
             if self.random.chance(1, outOf: 2) {
                 let limit = self.logUniform(1_000_000, 5_000_000_000)
@@ -411,15 +411,15 @@ public struct ScenarioGenerator: Sendable {
         case .fullDisk:
             return self.random.chance(1, outOf: 2) ? .fullDisk(node: node) : .brokenDisk(node: node)
         case .bitRot:
-            let space = self.one(of: [UInt8(1), 2, 3, 3])
-            return .bitRot(node: node, space: space, place: self.random.below(40))
+            let space = self.randomElement(of: [UInt8(1), 2, 3, 3])
+            return .bitRot(node: node, space: space, place: self.random.next(below: 40))
         case .replication:
-            return self.regionPair(plan).map { .pauseReplication(from: $0.0, to: $0.1) }
+            return self.randomRegionPair(in: plan).map { .pauseReplication(from: $0.0, to: $0.1) }
         case .rejoin:
             // Choose only regions without clients, because a leaving region loses its unreplicated
             // writes.
             let idle = plan.regions.indices.filter { !scenario.workload.regions.contains($0) }
-            return idle.isEmpty ? nil : .rejoin(region: self.one(of: idle))
+            return idle.isEmpty ? nil : .rejoin(region: self.randomElement(of: idle))
         case .crash, .power, .freeze, .diskLoss, .region, .partition, .regionCut, .stall, .reset,
             .wipe, .silence, .regionClock, .endpoint, .ambush, .sleep, .reboot, .nodes, .cache,
             .request, .keyPause, .indexPause, .streamPause, .deliver:
@@ -427,16 +427,16 @@ public struct ScenarioGenerator: Sendable {
         }
     }
 
-    private mutating func slowLink(_ plan: ClusterPlan) -> Fault {
-        let region = self.region(plan)
-        let (from, to) = self.regionPair(plan) ?? (region, region)
+    private mutating func randomSlowLinkFault(in plan: ClusterPlan) -> Fault {
+        let region = self.randomRegion(in: plan)
+        let (from, to) = self.randomRegionPair(in: plan) ?? (region, region)
         let isNear = self.random.chance(1, outOf: 3) || from == to
         var settings = LinkSettings()
         settings.latency =
             isNear ? self.logUniform(500_000, 300_000_000) : self.logUniform(10_000_000, 2_000_000_000)
-        settings.jitter = self.random.below(settings.latency + 1)
-        settings.lossPerMillion = UInt32(self.random.below(self.one(of: [1, 1_000, 50_000])))
-        if plan.streams == .bytes, self.random.chance(1, outOf: 3) {
+        settings.jitter = self.random.next(below: settings.latency + 1)
+        settings.lossPerMillion = UInt32(self.random.next(below: self.randomElement(of: [1, 1_000, 50_000])))
+        if plan.transport == .bytes, self.random.chance(1, outOf: 3) {
             settings.bandwidth = self.logUniform(20_000, 2_000_000)
         }
         return isNear ? .link(from: from, to: from, settings) : .link(from: from, to: to, settings)

@@ -41,32 +41,32 @@ public enum StressPattern: String, CaseIterable, Sendable {
 
 extension ScenarioGenerator {
     /// Picks a pattern for one wild seed in three, unless overridden.
-    mutating func stressPattern(_ given: Overrides) -> StressPattern? {
+    mutating func chooseStressPattern(_ given: Overrides) -> StressPattern? {
         let isFree = given.faults == .swarm && given.tables == .swarm && given.plan == nil
         let isDrawn = self.random.chance(1, outOf: 3) && given.isWild && isFree && !given.isStrong
-        return given.stressPattern ?? (isDrawn ? self.one(of: StressPattern.drawn) : nil)
+        return given.stressPattern ?? (isDrawn ? self.randomElement(of: StressPattern.drawn) : nil)
     }
 
     /// Regions of three nodes: a majority is lost with two, and each has a copy of everything.
-    mutating func plan(for situation: StressPattern) -> ClusterPlan {
-        self.plan(regions: self.one(of: situation.isGlobal ? [2, 2, 3] : [1, 1, 2]), nodes: 3)
+    mutating func generateCluster(for pattern: StressPattern) -> ClusterPlan {
+        self.generateCluster(regions: self.randomElement(of: pattern.isGlobal ? [2, 2, 3] : [1, 1, 2]), nodes: 3)
     }
 
-    mutating func bias(_ scenario: inout Scenario, toward situation: StressPattern, _ given: Overrides) {
-        switch situation {
-        case .rebuild: self.biasTowardRebuilds(&scenario, given)
-        case .lateCatalog, .delayedMessages, .lostTable: self.biasTowardChurn(&scenario, situation)
+    mutating func biasScenario(_ scenario: inout Scenario, toward pattern: StressPattern, overrides given: Overrides) {
+        switch pattern {
+        case .rebuild: self.biasTowardRebuilds(&scenario, overrides: given)
+        case .lateCatalog, .delayedMessages, .lostTable: self.biasTowardChurn(&scenario, pattern: pattern)
         case .backlog:
             scenario.plan.partitionsPerTable = 16
-            scenario.logRetained = 20 + self.random.below(400)
+            scenario.logRetained = 20 + self.random.next(below: 400)
             scenario.workload.padding = Int(self.logUniform(1_000, 4_000))
             self.addRecurringFaults(to: &scenario, shortest: .seconds(1), longest: .seconds(5)) { swarm, plan in
-                swarm.regionPair(plan).map { .pauseReplication(from: $0.0, to: $0.1) }
+                swarm.randomRegionPair(in: plan).map { .pauseReplication(from: $0.0, to: $0.1) }
             }
         case .leaderless:
-            let region = self.region(scenario.plan)
+            let region = self.randomRegion(in: scenario.plan)
             let nodes = scenario.plan.nodes(in: region)
-            let at = self.random.below(scenario.duration / 8)
+            let at = self.random.next(below: scenario.duration / 8)
             // Keep the streams open, because a reconnection would prompt senders to retry.
             for from in nodes {
                 scenario.faults += nodes.filter { $0 != from }.map {
@@ -96,7 +96,7 @@ extension ScenarioGenerator {
         }
     }
 
-    private mutating func biasTowardRebuilds(_ scenario: inout Scenario, _ given: Overrides) {
+    private mutating func biasTowardRebuilds(_ scenario: inout Scenario, overrides given: Overrides) {
         scenario.plan.partitionsPerTable = 1
         self.increaseZoneLatency(&scenario.plan)
         scenario.plan.removeBandwidthLimits()
@@ -108,34 +108,34 @@ extension ScenarioGenerator {
         scenario.workload.padding = 4_000
         scenario.workload.mix.put += 100
         self.addRecurringFaults(to: &scenario, shortest: .seconds(2), longest: .seconds(8)) { swarm, plan in
-            .wipe(node: swarm.node(plan))
+            .wipe(node: swarm.randomNode(in: plan))
         }
     }
 
-    private mutating func biasTowardChurn(_ scenario: inout Scenario, _ situation: StressPattern) {
-        scenario.plan.partitionsPerTable = situation == .delayedMessages ? 1 : 4
-        scenario.churn = self.churn(.again)
-        scenario.churn?.operatorsPerRegion = situation == .delayedMessages ? 2 : 4
-        if situation == .lostTable {
+    private mutating func biasTowardChurn(_ scenario: inout Scenario, pattern: StressPattern) {
+        scenario.plan.partitionsPerTable = pattern == .delayedMessages ? 1 : 4
+        scenario.churn = self.generateChurnPlan(.again)
+        scenario.churn?.operatorsPerRegion = pattern == .delayedMessages ? 2 : 4
+        if pattern == .lostTable {
             // Whenever a link stalls, some transaction is about to be decided.
             scenario.churn?.operatorsPerRegion = 16
             scenario.churn?.keepsReceipts = true
             self.increaseZoneLatency(&scenario.plan)
         }
         // Stall several of the many links between regions at a time.
-        for _ in 0..<(situation == .delayedMessages ? 4 : 1) {
+        for _ in 0..<(pattern == .delayedMessages ? 4 : 1) {
             // Some faults outlast the timeout of a node that has forwarded work.
-            let longest = Nanoseconds.seconds(situation == .lostTable ? 8 : 5)
+            let longest = Nanoseconds.seconds(pattern == .lostTable ? 8 : 5)
             self.addRecurringFaults(to: &scenario, shortest: .seconds(2), longest: longest) { swarm, plan in
-                let from = swarm.node(plan)
+                let from = swarm.randomNode(in: plan)
                 let others = plan.regionOfNode.indices.filter {
                     $0 != from
                         && (plan.regionOfNode[$0] != plan.regionOfNode[from])
-                            == (situation == .delayedMessages)
+                            == (pattern == .delayedMessages)
                 }
                 guard !others.isEmpty else { return nil }
-                let to = swarm.one(of: others)
-                return situation == .lateCatalog
+                let to = swarm.randomElement(of: others)
+                return pattern == .lateCatalog
                     ? .cut(from: from, to: to) : .stall(from: from, to: to)
             }
         }
@@ -155,13 +155,13 @@ extension ScenarioGenerator {
         longest: Nanoseconds,
         _ draw: (inout ScenarioGenerator, ClusterPlan) -> Fault?
     ) {
-        var at = self.random.below(shortest)
+        var at = self.random.next(below: shortest)
         while at < scenario.duration, scenario.faults.count < 4_000 {
             let lasts = self.logUniform(shortest, longest)
             if let fault = draw(&self, scenario.plan) {
                 scenario.faults.append(PlannedFault(at: at, lasts: lasts, fault: fault))
             }
-            at += lasts + self.random.below(shortest)
+            at += lasts + self.random.next(below: shortest)
         }
     }
 }

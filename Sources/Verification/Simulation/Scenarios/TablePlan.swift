@@ -47,7 +47,7 @@ public struct TablePlan: Equatable, Sendable {
         /// The retention period, or nil for the entire run.
         public var keptFor: Nanoseconds?
         /// The regions whose streams call a function; nil for all.
-        public var callers: [Int]?
+        public var triggerRegions: [Int]?
         /// The function always fails on one in this many changes, or on none if nil.
         public var poisonsOneOf: UInt64?
         /// The mapping has filters on metadata, tags, no retries and a failure destination.
@@ -79,20 +79,20 @@ public struct TablePlan: Equatable, Sendable {
     }
 
     func hasTrigger(in region: Int) -> Bool {
-        self.stream.map { $0.callers?.contains(region) ?? true } ?? false
+        self.stream.map { $0.triggerRegions?.contains(region) ?? true } ?? false
     }
 
-    var hasLocals: Bool { self.indexes.contains { $0.kind.isLocal } }
+    var hasLocalIndexes: Bool { self.indexes.contains { $0.kind.isLocal } }
 
     var schema: KeySchema {
         KeySchema(
-            partitionKey: KeyAttribute(name: Names.partition, type: .string),
-            sortKey: self.hasSortKey ? KeyAttribute(name: Names.sort, type: .string) : nil
+            partitionKey: KeyAttribute(name: AttributeNames.partition, type: .string),
+            sortKey: self.hasSortKey ? KeyAttribute(name: AttributeNames.sort, type: .string) : nil
         )
     }
 
     /// The names of the attributes that the table's workload uses.
-    enum Names {
+    enum AttributeNames {
         static let partition = Array("p".utf8)
         static let sort = Array("r".utf8)
         static let write = Array("w".utf8)
@@ -124,7 +124,7 @@ extension TablePlan.Index {
     var definition: IndexDefinition {
         let text = { (name: [UInt8]) in KeyAttribute(name: name, type: .string) }
         let number = { (name: [UInt8]) in KeyAttribute(name: name, type: .number) }
-        let names = TablePlan.Names.self
+        let names = TablePlan.AttributeNames.self
         let keys: IndexKeys
         switch self.kind {
         case .local:
@@ -148,7 +148,7 @@ extension TablePlan.Index {
 
     /// Returns an item's expected index entry, if any, computed independently of the core.
     func expectedEntry(of item: AttributeMap, hasSortKey: Bool) -> AttributeMap? {
-        let names = TablePlan.Names.self
+        let names = TablePlan.AttributeNames.self
         let keys: [[UInt8]]
         switch self.kind {
         case .local: keys = [names.partition, names.local]
@@ -173,7 +173,7 @@ extension TablePlan.Index {
 /// The index keys and expiry that one write sets or removes.
 ///
 /// They derive from the write's number alone, so that no other draw is shifted.
-struct WriteAttributes {
+struct IndexAndTTLAttributes {
     var present: [(name: [UInt8], value: AttributeValue)] = []
     var absent: [[UInt8]] = []
     /// The second since 1970 at which the item expires.
@@ -183,30 +183,30 @@ struct WriteAttributes {
     init(_ plan: TablePlan, write: UInt64, isUpdate: Bool, second: Int) {
         guard !plan.isPlain else { return }
         var random = SplitMix64(seed: write &* 0x9E6C_63D0_876A_9A35 ^ 0x1DE7)
-        let names = TablePlan.Names.self
+        let names = TablePlan.AttributeNames.self
         if !plan.indexes.isEmpty {
             let keepsKeys = random.chance(1, outOf: 4)
-            let group = random.below(4)
-            let numbers = (0..<3).map { _ in Int(random.below(10)) }
+            let group = random.next(below: 4)
+            let numbers = (0..<3).map { _ in Int(random.next(below: 10)) }
             let isSparse = (0..<4).map { _ in random.chance(1, outOf: 5) }
             let values: [AttributeValue] =
                 [.string(Array("g\(group)".utf8))] + numbers.map { .number(DecimalNumber($0)) }
             let keys = [names.group, names.rank, names.height, names.local]
             if !isUpdate || !keepsKeys {
                 for (position, name) in keys.enumerated() {
-                    self.set(name, isSparse[position] ? nil : values[position])
+                    self.setAttribute(name, to: isSparse[position] ? nil : values[position])
                 }
             }
         }
         guard let timeToLive = plan.timeToLive else { return }
         let expires = random.chance(timeToLive.percent, outOf: 100)
         // Some have expired already, so long ago that no region waits for another.
-        let after = Int(random.below(80)) - 60
+        let after = Int(random.next(below: 80)) - 60
         if expires { self.expiry = second + after }
-        self.set(names.expiry, self.expiry.map { .number(DecimalNumber($0)) })
+        self.setAttribute(names.expiry, to: self.expiry.map { .number(DecimalNumber($0)) })
     }
 
-    private mutating func set(_ name: [UInt8], _ value: AttributeValue?) {
+    private mutating func setAttribute(_ name: [UInt8], to value: AttributeValue?) {
         if let value {
             self.present.append((name, value))
         } else {

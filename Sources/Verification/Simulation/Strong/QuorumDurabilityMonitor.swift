@@ -10,7 +10,7 @@ struct QuorumDurabilityMonitor {
     private var logs: [(keys: KeyRange, lasts: [UInt64])] = []
 
     /// Checks a machine after its turn, and returns any violation.
-    mutating func checkTurn(of machine: Machine, in world: World) -> String? {
+    mutating func checkCommitsDurable(on machine: SimulatedMachine, in world: SimulatedCluster) -> String? {
         let region = Int(machine.region.rank)
         for log in machine.process?.loop.withNode({ $0.inspector.sharedLogs(now: world.uptime) }) ?? [] {
             let index = self.logs.firstIndex { $0.keys == log.keys } ?? self.logs.count
@@ -19,7 +19,7 @@ struct QuorumDurabilityMonitor {
             }
             self.logs[index].lasts[region] = max(self.logs[index].lasts[region], log.last)
             guard self.logs[index].lasts.count(where: { $0 >= log.commit }) < 2 else { continue }
-            return "\(world.name(machine.index)): entry \(log.commit) of a shared log is "
+            return "\(world.nodeName(machine.index)): entry \(log.commit) of a shared log is "
                 + "committed but not durable in two regions"
         }
         return nil

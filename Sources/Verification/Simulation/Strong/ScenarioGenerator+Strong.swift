@@ -4,21 +4,21 @@ import Primitives
 extension ScenarioGenerator {
     /// Returns three small regions, since most MRSC bugs are between regions and small ones run
     /// fastest.
-    mutating func strongPlan() -> ClusterPlan {
-        let nodes = self.one(of: [1, 3])
-        var plan = self.plan(regions: StrongTablePlan.regionCount, nodes: nodes)
+    mutating func generateMRSCCluster() -> ClusterPlan {
+        let nodes = self.randomElement(of: [1, 3])
+        var plan = self.generateCluster(regions: StrongTablePlan.regionCount, nodes: nodes)
         plan.replicationFactor = nodes
         plan.partitionsPerTable = min(2, plan.partitionsPerTable)
         return plan
     }
 
-    static func makeStrong(_ scenario: inout Scenario, _ given: Overrides) {
+    static func convertToMRSC(_ scenario: inout Scenario, overrides given: Overrides) {
         guard given.isStrong else { return }
         var swarm = ScenarioGenerator(seed: scenario.seed ^ 0x57_2026)
-        var plan = StrongTablePlan(witness: swarm.one(of: [nil, nil, 1, 2]))
-        let end = scenario.duration / 2 + swarm.random.below(scenario.duration / 2 + 1)
+        var plan = StrongTablePlan(witness: swarm.randomElement(of: [nil, nil, 1, 2]))
+        let end = scenario.duration / 2 + swarm.random.next(below: scenario.duration / 2 + 1)
         // Raw clocks lose writes once the table is a plain one.
-        if swarm.random.chance(1, outOf: 4), scenario.plan.isHybrid, given.faults == .swarm {
+        if swarm.random.chance(1, outOf: 4), scenario.plan.usesHybridClocks, given.faults == .swarm {
             plan.dissolvesAt = end
             if swarm.random.chance(1, outOf: 2) { plan.rival = plan.replicaRegions.last }
         }
@@ -33,14 +33,14 @@ extension ScenarioGenerator {
         scenario.workload.timeout = max(scenario.workload.timeout, 5 * latency)
         scenario.faults.removeAll { $0.fault.kind == .rejoin }
         if given.faults == .swarm, swarm.random.chance(3, outOf: 4) {
-            scenario.faults += swarm.faults([.region, .regionCut, .regionCut], scenario)
+            scenario.faults += swarm.generateFaults([.region, .regionCut, .regionCut], for: scenario)
         }
     }
 
     /// Removes features that MRSC tables reject, and makes regions contend for items.
     private mutating func adaptWorkload(_ load: inout WorkloadPlan, to plan: StrongTablePlan) {
         load.regions = plan.replicaRegions
-        load.hasHomes = self.random.chance(1, outOf: 5)
+        load.keysHaveHomeRegions = self.random.chance(1, outOf: 5)
         load.table.timeToLive = nil
         load.table.indexes.removeAll(where: \.kind.isLocal)
         load.multiItem.transactPercent = 0

@@ -6,12 +6,12 @@ import Primitives
 final class BackgroundClient {
     private static let timeout: Nanoseconds = .seconds(3)
 
-    let world: World
+    let world: SimulatedCluster
     var random: SplitMix64
     /// Unowned, because the clients may own this object's owner; the run keeps them alive.
-    private unowned let clients: Clients
+    private unowned let clients: SimulatedClients
 
-    init(_ clients: Clients, seed: UInt64) {
+    init(_ clients: SimulatedClients, seed: UInt64) {
         self.world = clients.world
         self.clients = clients
         self.random = SplitMix64(seed: seed)
@@ -20,8 +20,8 @@ final class BackgroundClient {
     /// The true wall-clock time.
     var now: WallTime { WallTime(nanoseconds: self.world.exactTime) }
 
-    func after(_ span: Nanoseconds, _ task: @escaping () -> Void) {
-        self.world.after(span, task)
+    func schedule(after span: Nanoseconds, _ task: @escaping () -> Void) {
+        self.world.schedule(after: span, task)
     }
 
     /// Sends a request once to a random node, passing nil to `done` if the outcome is unknown.
@@ -31,11 +31,11 @@ final class BackgroundClient {
         _ done: @escaping (Result<OperationResponse, ServiceError>?) -> Void
     ) {
         var waiting = Optional(done)
-        self.after(Self.timeout) { waiting.take()?(nil) }
-        let machine = self.random.one(of: self.world.machines(in: region))
+        self.schedule(after: Self.timeout) { waiting.take()?(nil) }
+        let machine = self.random.pick(from: self.world.machines(in: region))
         self.clients.sendAdminRequest(operation, at: machine) { [unowned self] reply in
             // Complete between turns, and back off if the node is dead.
-            self.after(.milliseconds(machine.isAlive ? 1 : 20)) {
+            self.schedule(after: .milliseconds(machine.isAlive ? 1 : 20)) {
                 switch reply {
                 case .success(let response, _): waiting.take()?(.success(response))
                 case .failure(let error) where error.kind.status == 400 && error.throttling == nil:
@@ -54,7 +54,7 @@ final class BackgroundClient {
     ) {
         self.send(operation, in: region) { [unowned self] result in
             if let result { return done(result) }
-            self.after(.milliseconds(30)) { [unowned self] in
+            self.schedule(after: .milliseconds(30)) { [unowned self] in
                 self.sendWithRetries(operation, in: region, done)
             }
         }

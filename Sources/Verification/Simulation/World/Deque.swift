@@ -13,15 +13,15 @@ package struct Deque<Element>: ~Copyable {
     package init() {}
 
     deinit {
-        for index in 0..<self.count { self.slot(index).deinitialize(count: 1) }
+        for index in 0..<self.count { self.slotPointer(at: index).deinitialize(count: 1) }
         self.slots?.deallocate()
     }
 
     package var isEmpty: Bool { self.count == 0 }
 
     package subscript(index: Int) -> Element {
-        unsafeAddress { UnsafePointer(self.occupiedSlot(index)) }
-        unsafeMutableAddress { self.occupiedSlot(index) }
+        unsafeAddress { UnsafePointer(self.elementPointer(at: index)) }
+        unsafeMutableAddress { self.elementPointer(at: index) }
     }
 
     package func contains(where matches: (Element) -> Bool) -> Bool {
@@ -32,20 +32,20 @@ package struct Deque<Element>: ~Copyable {
     @inline(__always)
     package mutating func append(_ element: consuming Element) {
         if self.count == self.capacity { self.grow() }
-        self.slot(self.count).initialize(to: element)
+        self.slotPointer(at: self.count).initialize(to: element)
         self.count &+= 1
     }
 
     package mutating func prepend(_ element: consuming Element) {
         if self.count == self.capacity { self.grow() }
         self.head = (self.head - 1) & (self.capacity - 1)
-        self.slot(0).initialize(to: element)
+        self.slotPointer(at: 0).initialize(to: element)
         self.count += 1
     }
 
     @inline(__always)
     package mutating func removeFirst() -> Element {
-        let first = self.occupiedSlot(0)
+        let first = self.elementPointer(at: 0)
         self.head = (self.head &+ 1) & (self.capacity &- 1)
         self.count &-= 1
         return first.move()
@@ -53,27 +53,27 @@ package struct Deque<Element>: ~Copyable {
 
     package mutating func removeLast(_ number: Int) {
         for _ in 0..<number {
-            self.occupiedSlot(self.count - 1).deinitialize(count: 1)
+            self.elementPointer(at: self.count - 1).deinitialize(count: 1)
             self.count -= 1
         }
     }
 
     @inline(__always)
-    private func slot(_ index: Int) -> UnsafeMutablePointer<Element> {
+    private func slotPointer(at index: Int) -> UnsafeMutablePointer<Element> {
         self.slots! + ((self.head &+ index) & (self.capacity &- 1))
     }
 
     @inline(__always)
-    private func occupiedSlot(_ index: Int) -> UnsafeMutablePointer<Element> {
+    private func elementPointer(at index: Int) -> UnsafeMutablePointer<Element> {
         precondition(index >= 0 && index < self.count, "the index is out of range")
-        return self.slot(index)
+        return self.slotPointer(at: index)
     }
 
     @inline(never)
     private mutating func grow() {
         let capacity = max(2, 2 * self.capacity)
         let slots = UnsafeMutablePointer<Element>.allocate(capacity: capacity)
-        for index in 0..<self.count { (slots + index).initialize(to: self.slot(index).move()) }
+        for index in 0..<self.count { (slots + index).initialize(to: self.slotPointer(at: index).move()) }
         self.slots?.deallocate()
         self.slots = slots
         self.head = 0

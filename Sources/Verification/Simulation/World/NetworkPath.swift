@@ -26,7 +26,7 @@ enum FrameContent {
     }
 }
 
-struct Frame {
+struct InFlightFrame {
     var at: Instant
     /// The send time and size, kept to recompute the delay when the link changes.
     var sentAt: Instant
@@ -35,8 +35,8 @@ struct Frame {
     var epoch: UInt32
     var content: FrameContent
 
-    static func hello(at: Instant, epoch: UInt32) -> Frame {
-        Frame(at: at, sentAt: at, size: 0, epoch: epoch, content: .hello)
+    static func makeHandshake(at: Instant, epoch: UInt32) -> InFlightFrame {
+        InFlightFrame(at: at, sentAt: at, size: 0, epoch: epoch, content: .hello)
     }
 }
 
@@ -46,7 +46,7 @@ struct Frame {
 final class NetworkPath {
     let sender: NodeID
     let receiver: NodeID
-    @exclusivity(unchecked) var link: Link
+    @exclusivity(unchecked) var link: EmulatedLink
     /// The link's settings without faults.
     let base: LinkSettings
     /// The sender holds a connection.
@@ -66,7 +66,7 @@ final class NetworkPath {
     /// Whether held frames are arriving in batches, as from a socket with a full buffer.
     @exclusivity(unchecked) var isCatchingUp = false
     /// The frames in flight, in order of arrival.
-    @exclusivity(unchecked) var frames = Deque<Frame>()
+    @exclusivity(unchecked) var frames = Deque<InFlightFrame>()
     @exclusivity(unchecked) var isPlanned = false
     /// The byte stream, if frames travel encoded.
     @exclusivity(unchecked) var wire: ByteStream?
@@ -74,7 +74,7 @@ final class NetworkPath {
     init(from: Int, to: Int, _ settings: LinkSettings, seed: UInt64) {
         self.sender = NodeID(UInt16(from))
         self.receiver = NodeID(UInt16(to))
-        self.link = Link(settings, seed: seed)
+        self.link = EmulatedLink(settings, seed: seed)
         self.base = settings
     }
 
@@ -83,13 +83,13 @@ final class NetworkPath {
     var waiting: Int { self.frames.count }
 
     /// Returns whether a cut drops the current frame, and if so marks the stream for a reset.
-    func dropsFrame() -> Bool {
+    func dropFrameIfCut() -> Bool {
         if self.isCut { self.hasDropped = true }
         return self.isCut
     }
 
     /// Discards the frames of all connections so far.
-    func discardFrames() { self.minimumEpoch = self.epoch + 1 }
+    func discardInFlightFrames() { self.minimumEpoch = self.epoch + 1 }
 }
 
 /// Both sockets of one connection: bytes that were written, and the reader at the other end.

@@ -34,22 +34,22 @@ final class SimulatedDisk {
     }
 
     /// Opens the storage for a starting process.
-    func open(_ owner: String, _ bug: Bug?) throws(StoreError) -> NodeStorage {
+    func openStorage(owner: String, bug: InjectedBug?) throws(StoreError) -> NodeStorage {
         try NodeStorage(self.files, self.items, owner: owner, Self.journalSettings, bug: bug)
     }
 
     /// Handles a crash, which leaves all or part of the turn in the journal if `storage` was
     /// committing.
-    func processDied(during storage: NodeStorage?, isComplete: Bool, _ bug: Bug?) {
+    func simulateCrash(during storage: NodeStorage?, isComplete: Bool, bug: InjectedBug?) {
         if let storage {
-            if !isComplete { self.files.cutsNextWrite = Int(self.random.below(100)) }
+            if !isComplete { self.files.cutsNextWrite = Int(self.random.next(below: 100)) }
             try? storage.journal.commit(sync: false)
             self.files.cutsNextWrite = nil
         }
-        self.items.processDied(isHalf: bug == .batchHalfApplied)
+        self.items.simulateCrash(keepingMetadata: bug == .batchHalfApplied)
     }
 
-    func powerLost() { self.files.powerLost(&self.random) }
+    func simulatePowerLoss() { self.files.simulatePowerLoss(using: &self.random) }
 
     // MARK: Corruption
 

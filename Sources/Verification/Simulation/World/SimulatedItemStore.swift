@@ -5,7 +5,7 @@ import Primitives
 /// reads.
 final class SimulatedItemStore: ItemStore {
     private struct CorruptRecord {
-        var space: StoreSpace
+        var space: StoreKeyspace
         var key: [UInt8]
     }
 
@@ -17,7 +17,7 @@ final class SimulatedItemStore: ItemStore {
 
     init(seed: UInt64) {
         self.random = SplitMix64(seed: seed)
-        self.commitsPerFlush = self.random.one(of: [20, 200, 2_000])
+        self.commitsPerFlush = self.random.pick(from: [20, 200, 2_000])
     }
 
     // MARK: The host
@@ -29,30 +29,30 @@ final class SimulatedItemStore: ItemStore {
         if self.random.chance(1, outOf: self.commitsPerFlush) { self.live.flush() }
     }
 
-    func flushedTurn() -> UInt64 { self.live.flushedTurn() }
+    func lastFlushedCommit() -> UInt64 { self.live.lastFlushedCommit() }
     func flush() { self.live.flush() }
 
     /// Discards unflushed data after a crash.
     ///
-    /// With `isHalf`, the metadata survives although the items do not.
-    func processDied(isHalf: Bool) {
+    /// With `keepingMetadata`, the metadata survives although the items do not.
+    func simulateCrash(keepingMetadata: Bool) {
         var counts: [(key: [UInt8], value: [UInt8])] = []
-        if isHalf {
-            self.eachRecord(.meta, from: [], to: nil) { key, value in
+        if keepingMetadata {
+            self.forEachRecord(.meta, from: [], to: nil) { key, value in
                 counts.append((Array(key), Array(value)))
                 return true
             }
         }
-        self.live.crash()
-        for (key, value) in counts { self.live.write(.meta, key, value) }
+        self.live.simulateCrash()
+        for (key, value) in counts { self.live.writeImmediately(.meta, key: key, value: value) }
     }
 
     /// Returns a copy of the store, or nil if a record is corrupt.
     func checkpoint() -> MemoryStore? { self.isCorrupt ? nil : self.live.checkpoint() }
 
     /// Visits records regardless of corruption, for checkers rather than nodes.
-    func eachRecord(
-        _ space: StoreSpace,
+    func forEachRecord(
+        _ space: StoreKeyspace,
         from: [UInt8],
         to: [UInt8]?,
         _ visit: (UnsafeRawBufferPointer, UnsafeRawBufferPointer) -> Bool
@@ -62,13 +62,13 @@ final class SimulatedItemStore: ItemStore {
 
     // MARK: Store
 
-    func get(_ space: StoreSpace, _ key: [UInt8]) throws(StoreError) -> [UInt8]? {
+    func get(_ space: StoreKeyspace, _ key: [UInt8]) throws(StoreError) -> [UInt8]? {
         if !self.corruptRecords.isEmpty { try self.throwIfCorrupt(space, from: key, to: key + [0]) }
         return try self.live.get(space, key)
     }
 
     func scan(
-        _ space: StoreSpace,
+        _ space: StoreKeyspace,
         from: [UInt8],
         to: [UInt8]?,
         reverse: Bool,
@@ -78,17 +78,17 @@ final class SimulatedItemStore: ItemStore {
         try self.live.scan(space, from: from, to: to, reverse: reverse, visit)
     }
 
-    func put(_ space: StoreSpace, _ key: consuming [UInt8], _ value: consuming [UInt8]) {
+    func put(_ space: StoreKeyspace, _ key: consuming [UInt8], _ value: consuming [UInt8]) {
         if !self.corruptRecords.isEmpty { self.clearCorruption(space, from: key, to: key + [0]) }
         self.live.put(space, key, value)
     }
 
-    func delete(_ space: StoreSpace, _ key: [UInt8]) {
+    func delete(_ space: StoreKeyspace, _ key: [UInt8]) {
         if !self.corruptRecords.isEmpty { self.clearCorruption(space, from: key, to: key + [0]) }
         self.live.delete(space, key)
     }
 
-    func deleteRange(_ space: StoreSpace, from: [UInt8], to: [UInt8]) {
+    func deleteRange(_ space: StoreKeyspace, from: [UInt8], to: [UInt8]) {
         if !self.corruptRecords.isEmpty { self.clearCorruption(space, from: from, to: to) }
         self.live.deleteRange(space, from: from, to: to)
     }
@@ -99,7 +99,7 @@ final class SimulatedItemStore: ItemStore {
 
     func scan(
         snapshot: SnapshotID,
-        _ space: StoreSpace,
+        _ space: StoreKeyspace,
         from: [UInt8],
         to: [UInt8]?,
         reverse: Bool,
@@ -116,10 +116,10 @@ final class SimulatedItemStore: ItemStore {
     /// Corrupts the first record at or after a key.
     ///
     /// - Returns: False if the key space is empty.
-    func corruptRecord(_ space: StoreSpace, near key: [UInt8]) -> Bool {
+    func corruptRecord(_ space: StoreKeyspace, near key: [UInt8]) -> Bool {
         var found: [UInt8]?
         for start in [key, []] where found == nil {
-            self.eachRecord(space, from: start, to: nil) { key, _ in
+            self.forEachRecord(space, from: start, to: nil) { key, _ in
                 found = Array(key)
                 return false
             }
@@ -129,22 +129,22 @@ final class SimulatedItemStore: ItemStore {
         return true
     }
 
-    private func throwIfCorrupt(_ space: StoreSpace, from: [UInt8], to: [UInt8]?) throws(StoreError) {
-        for record in self.corruptRecords where Self.isInside(record, space, from, to) {
+    private func throwIfCorrupt(_ space: StoreKeyspace, from: [UInt8], to: [UInt8]?) throws(StoreError) {
+        for record in self.corruptRecords where Self.isRecord(record, in: space, from: from, to: to) {
             throw .corrupt("a record fails its checksum")
         }
     }
 
     /// Marks overwritten records as intact.
-    private func clearCorruption(_ space: StoreSpace, from: [UInt8], to: [UInt8]) {
-        self.corruptRecords.removeAll { Self.isInside($0, space, from, to) }
+    private func clearCorruption(_ space: StoreKeyspace, from: [UInt8], to: [UInt8]) {
+        self.corruptRecords.removeAll { Self.isRecord($0, in: space, from: from, to: to) }
     }
 
-    private static func isInside(
+    private static func isRecord(
         _ record: CorruptRecord,
-        _ space: StoreSpace,
-        _ from: [UInt8],
-        _ to: [UInt8]?
+        in space: StoreKeyspace,
+        from: [UInt8],
+        to: [UInt8]?
     ) -> Bool {
         guard record.space == space else { return false }
         if record.key.lexicographicallyPrecedes(from) { return false }

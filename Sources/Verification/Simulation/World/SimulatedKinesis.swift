@@ -10,7 +10,7 @@ import Primitives
 ///
 /// Every change must be accepted, in order per item, unless it was rejected in a batch of its own.
 struct SimulatedKinesis {
-    fileprivate struct Change: Hashable {
+    fileprivate struct ChangeID: Hashable {
         var region: String
         var sequence: UInt64
         var timestamp: HybridTimestamp
@@ -22,13 +22,13 @@ struct SimulatedKinesis {
     /// The table of each region that got a destination and a stream policy.
     fileprivate var tables: [String: TableID] = [:]
     /// The changes that were accepted, or rejected alone.
-    fileprivate var finished: Set<Change> = []
+    fileprivate var finished: Set<ChangeID> = []
     /// The sequence number of each item's latest accepted change, by region.
     private var last: [String: [[UInt8]: UInt64]] = [:]
     fileprivate var violation: String?
 
-    func response(to changes: [StreamedChange], _ random: inout SplitMix64) -> FunctionResponse {
-        let (draw, index) = (random.below(20), random.number(below: changes.count))
+    func makeResponse(to changes: [StreamedChange], using random: inout SplitMix64) -> FunctionResponse {
+        let (draw, index) = (random.next(below: 20), random.nextInt(below: changes.count))
         let isRejected = changes.contains {
             var own = SplitMix64(seed: $0.sequence)
             return own.chance(1, outOf: self.rejectsOneOf)
@@ -53,7 +53,7 @@ struct SimulatedKinesis {
     }
 
     private mutating func markFinished(_ change: StreamedChange) -> Bool {
-        let id = Change(region: change.region, sequence: change.sequence, timestamp: change.timestamp)
+        let id = ChangeID(region: change.region, sequence: change.sequence, timestamp: change.timestamp)
         return self.finished.insert(id).inserted
     }
 }
@@ -66,7 +66,7 @@ extension SimulationRun {
         let machine = self.world.machines(in: region)[0]
         let enable = TableOptionOperation.changeKinesis(.enable(nil), table: table, stream: "k")
         self.sendUntilSuccess(.table(.option(enable)), in: region)
-        let isActive = self.require(within: .seconds(30), or: "Kinesis stays ENABLING in \(name)") {
+        let isActive = self.waitOrFail(within: .seconds(30), message: "Kinesis stays ENABLING in \(name)") {
             machine.process?.loop.node.table(named: table)?.options.kinesis.first?.status == .active
         }
         guard isActive, let stream = machine.process?.loop.node.reporter.stream(of: table) else { return }
@@ -77,9 +77,9 @@ extension SimulationRun {
     }
 }
 
-extension World {
+extension SimulatedCluster {
     /// Reports a change that Kinesis should have received, or a stream policy that is wrong.
-    func kinesisViolation(on machine: Machine) -> String? {
+    func findKinesisViolation(on machine: SimulatedMachine) -> String? {
         let stage = self.functions.kinesis
         guard !stage.tables.isEmpty, let process = machine.process, !machine.disk.isCorrupt,
             let table = process.loop.node.table(named: WorkloadRequestBuilder.table),
@@ -89,16 +89,16 @@ extension World {
         // A replica that was removed and added again has neither a destination nor a policy.
         let isOriginal = stage.tables[region] == table.id
         guard table.options[policyOf: stream.enabledAt]?.text == (isOriginal ? region : nil) else {
-            return "the stream has the wrong policy on \(self.name(machine.index))"
+            return "the stream has the wrong policy on \(self.nodeName(machine.index))"
         }
         guard isOriginal, stage.violation == nil else { return stage.violation }
         guard !process.loop.node.hasWaitingTriggers else {
-            return "the Kinesis destination on \(self.name(machine.index)) stays blocked"
+            return "the Kinesis destination on \(self.nodeName(machine.index)) stays blocked"
         }
         for partition in process.loop.node.reporter.writtenPartitions(of: WorkloadRequestBuilder.table) {
             for record in (try? process.loop.node.inspector.streamedChanges(partition))?.records ?? [] {
                 let sequence = record.position.number
-                let id = SimulatedKinesis.Change(
+                let id = SimulatedKinesis.ChangeID(
                     region: region,
                     sequence: sequence,
                     timestamp: record.timestamp

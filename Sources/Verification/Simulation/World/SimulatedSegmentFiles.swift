@@ -33,7 +33,7 @@ final class SimulatedSegmentFiles: SegmentFiles {
     }
 
     /// An unsynced write and the bytes that it overwrote.
-    private struct Unsynced {
+    private struct UnsyncedWrite {
         var number: UInt64
         var offset: Int
         var former: [UInt8]
@@ -50,7 +50,7 @@ final class SimulatedSegmentFiles: SegmentFiles {
     @exclusivity(unchecked) private var files: [File] = []
     /// The contents of removed segments, whose files are recycled.
     @exclusivity(unchecked) private var spares: [[UInt8]] = []
-    @exclusivity(unchecked) private var unsynced: [Unsynced] = []
+    @exclusivity(unchecked) private var unsynced: [UnsyncedWrite] = []
     /// When set, writes fail with it.
     @exclusivity(unchecked) var writeError: StoreError?
     /// The percentage of the next write after which it is torn.
@@ -68,7 +68,7 @@ final class SimulatedSegmentFiles: SegmentFiles {
 
     func create(_ number: UInt64, bytes: Int) throws(StoreError) {
         if let rejection = self.writeError { throw rejection }
-        self.forget(number)
+        self.discardSegment(number)
         var file = File(number: number, bytes: self.spares.popLast() ?? [])
         file.extend(to: bytes)
         self.files.append(file)
@@ -87,7 +87,7 @@ final class SimulatedSegmentFiles: SegmentFiles {
         if self.files[index].bytes.count < end { self.files[index].extend(to: end) }
         if self.losesPower {
             let former = Array(self.files[index].bytes[offset..<end])
-            self.unsynced.append(Unsynced(number: number, offset: offset, former: former))
+            self.unsynced.append(UnsyncedWrite(number: number, offset: offset, former: former))
         }
         self.files[index].write(UnsafeRawBufferPointer(rebasing: bytes[..<count]), at: offset)
         if self.cutsNextWrite != nil { throw .io("the process died") }
@@ -108,10 +108,10 @@ final class SimulatedSegmentFiles: SegmentFiles {
     func remove(_ number: UInt64) {
         guard let index = self.fileIndex(number) else { return }
         if self.spares.count < Self.sparesMax { self.spares.append(self.files[index].bytes) }
-        self.forget(number)
+        self.discardSegment(number)
     }
 
-    private func forget(_ number: UInt64) {
+    private func discardSegment(_ number: UInt64) {
         self.files.removeAll { $0.number == number }
         self.unsynced.removeAll { $0.number == number }
     }
@@ -119,19 +119,19 @@ final class SimulatedSegmentFiles: SegmentFiles {
     // MARK: Faults
 
     /// Makes all writes durable, as the kernel's writeback does.
-    func writeBack() { self.unsynced.removeAll() }
+    func syncAllWrites() { self.unsynced.removeAll() }
 
     /// Reverts each sector to some point among its unsynced writes.
     ///
     /// The point is often about the same for all sectors, but a disk may write in any order.
-    func powerLost(_ random: inout SplitMix64) {
+    func simulatePowerLoss(using random: inout SplitMix64) {
         let isOrdered = random.chance(1, outOf: 2)
-        let kept = random.below(UInt64(self.unsynced.count + 1))
+        let kept = random.next(below: UInt64(self.unsynced.count + 1))
         var times: [Sector: UInt64] = [:]
         func time(of sector: Sector) -> UInt64 {
             if let known = times[sector] { return known }
             let time =
-                isOrdered ? kept + random.below(2) : random.below(UInt64(self.unsynced.count + 1))
+                isOrdered ? kept + random.next(below: 2) : random.next(below: UInt64(self.unsynced.count + 1))
             times[sector] = time
             return time
         }
@@ -155,10 +155,10 @@ final class SimulatedSegmentFiles: SegmentFiles {
     /// Flips a random bit of the written data, and returns whether there was any.
     func flipRandomBit(_ random: inout SplitMix64) -> Bool {
         guard !self.files.isEmpty else { return false }
-        let index = random.number(below: self.files.count)
+        let index = random.nextInt(below: self.files.count)
         guard self.files[index].end > 0 else { return false }
-        let offset = random.number(below: self.files[index].end)
-        self.files[index].bytes[offset] ^= 1 << UInt8(random.below(8))
+        let offset = random.nextInt(below: self.files[index].end)
+        self.files[index].bytes[offset] ^= 1 << UInt8(random.next(below: 8))
         return true
     }
 }

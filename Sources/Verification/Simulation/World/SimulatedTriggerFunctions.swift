@@ -28,7 +28,7 @@ struct SimulatedTriggerFunctions {
         var partition: UInt32
     }
 
-    private struct Processed {
+    private struct ShardProgress {
         var sequences: Set<UInt64> = []
         /// The term of the latest leader that called the function.
         var term = Term.zero
@@ -39,14 +39,14 @@ struct SimulatedTriggerFunctions {
 
     /// As ``TablePlan/Stream/poisonsOneOf``.
     var poisonsOneOf: UInt64?
-    /// Whether the mappings are ``FilteredMapping``s.
+    /// Whether the mappings are ``FilteredTriggerFixture``s.
     var isFiltered = false
     var kinesis = SimulatedKinesis()
 
     private var random: SplitMix64
     private var calls: [Call?] = []
     private var free: [Int] = []
-    private var processed: [Shard: Processed] = [:]
+    private var processed: [Shard: ShardProgress] = [:]
     /// Each item's last sequence number by region, which keeps increasing in child partitions.
     private var last: [String: [[UInt8]: UInt64]] = [:]
     /// The first delivery violation, such as a change out of order.
@@ -55,7 +55,7 @@ struct SimulatedTriggerFunctions {
     init(seed: UInt64) { self.random = SplitMix64(seed: seed) }
 
     /// - Returns: the call's number, and how long it takes.
-    mutating func beginCall(_ call: FunctionCall, on machine: Machine) -> (
+    mutating func beginCall(_ call: LambdaInvocation, on machine: SimulatedMachine) -> (
         place: Int, delay: Nanoseconds
     ) {
         let changes: [StreamedChange]
@@ -64,33 +64,33 @@ struct SimulatedTriggerFunctions {
         case .changes(let batch, let shard, _): (changes, name) = (batch, shard)
         case .abandoned(let batch):
             (changes, name) = ([], batch.shard)
-            self.discard(batch, call)
+            self.recordDiscardedBatch(batch, call: call)
         case .exported(let batch, _):
             let begun = Call(
                 id: call.id,
                 machine: machine.index,
                 processEpoch: machine.processEpoch,
-                response: self.kinesis.response(to: batch, &self.random),
+                response: self.kinesis.makeResponse(to: batch, using: &self.random),
                 changes: batch,
                 shard: Shard(region: call.source.region, partition: 0),
                 isKinesis: true
             )
-            return self.schedule(begun)
+            return self.scheduleCall(begun)
         }
         if self.isFiltered,
-            let wrong = changes.first(where: { !FilteredMapping.selects($0.sequence) })
+            let wrong = changes.first(where: { !FilteredTriggerFixture.matchesFilter(sequence: $0.sequence) })
         {
             self.violation = self.violation ?? "a function got change \(wrong.sequence) despite its filter"
         }
         var response = FunctionResponse.done(failures: [], state: nil)
-        switch self.random.below(20) {
+        switch self.random.next(below: 20) {
         case 0: response = .failed("a function fails")
         case 1 where call.function == Self.reportsItemFailures:
-            let index = self.random.number(below: changes.count)
+            let index = self.random.nextInt(below: changes.count)
             response = .done(failures: [changes[index].sequence], state: nil)
         default: break
         }
-        if changes.contains(where: self.isPoison) { response = .failed("a change is poison") }
+        if changes.contains(where: self.isPoisonRecord) { response = .failed("a change is poison") }
         let begun = Call(
             id: call.id,
             machine: machine.index,
@@ -99,37 +99,37 @@ struct SimulatedTriggerFunctions {
             changes: changes,
             shard: Shard(region: call.source.region, partition: name.partition)
         )
-        if call.function != FilteredMapping.destination {
-            self.checkLeader(machine, of: begun.shard)
+        if call.function != FilteredTriggerFixture.destination {
+            self.checkLeaderTermOrder(machine, of: begun.shard)
         }
-        return self.schedule(begun)
+        return self.scheduleCall(begun)
     }
 
-    private mutating func schedule(_ begun: Call) -> (place: Int, delay: Nanoseconds) {
+    private mutating func scheduleCall(_ begun: Call) -> (place: Int, delay: Nanoseconds) {
         let index = self.free.popLast() ?? self.calls.count
         if index == self.calls.count { self.calls.append(begun) } else { self.calls[index] = begun }
         let isSlow = self.random.chance(1, outOf: 20)
-        return (index, self.random.below(isSlow ? .seconds(1) : .milliseconds(10)))
+        return (index, self.random.next(below: isSlow ? .seconds(1) : .milliseconds(10)))
     }
 
     /// Counts the changes in a discarded batch's record as delivered.
-    private mutating func discard(_ batch: AbandonedBatch, _ call: FunctionCall) {
-        if call.function != FilteredMapping.destination || batch.payload.count != batch.count {
+    private mutating func recordDiscardedBatch(_ batch: AbandonedBatch, call: LambdaInvocation) {
+        if call.function != FilteredTriggerFixture.destination || batch.payload.count != batch.count {
             self.violation = self.violation ?? "\(call.function) got a wrong record of a discarded batch"
         }
         let shard = Shard(region: call.source.region, partition: batch.shard.partition)
-        self.processed[shard, default: Processed()].sequences.formUnion(batch.payload.map(\.sequence))
+        self.processed[shard, default: ShardProgress()].sequences.formUnion(batch.payload.map(\.sequence))
     }
 
     /// Checks that leaders call in term order, on which the order of redelivered changes depends.
-    private mutating func checkLeader(_ machine: Machine, of shard: Shard) {
+    private mutating func checkLeaderTermOrder(_ machine: SimulatedMachine, of shard: Shard) {
         let group = machine.process?.loop.node.reporter.groupViews.first {
             UInt32(truncatingIfNeeded: $0.id.number) == shard.partition
         }
         guard let term = group?.term else { return }
         let latest = self.processed[shard]?.term ?? .zero
         if term >= latest {
-            self.processed[shard, default: Processed()].term = term
+            self.processed[shard, default: ShardProgress()].term = term
         } else if self.violation == nil {
             self.violation =
                 "the stream's function in \(shard.region) is called by the leader of term "
@@ -137,14 +137,14 @@ struct SimulatedTriggerFunctions {
         }
     }
 
-    private func isPoison(_ change: StreamedChange) -> Bool {
+    private func isPoisonRecord(_ change: StreamedChange) -> Bool {
         guard let share = self.poisonsOneOf else { return false }
         var random = SplitMix64(seed: change.sequence)
         return random.chance(1, outOf: share)
     }
 
     /// Marks one call, or all of a machine's calls, as abandoned while the function keeps running.
-    mutating func abandon(_ id: UInt64? = nil, on machine: Int) {
+    mutating func abandonCalls(_ id: UInt64? = nil, on machine: Int) {
         for index in self.calls.indices {
             guard let call = self.calls[index], call.machine == machine, id ?? call.id == call.id
             else { continue }
@@ -166,7 +166,7 @@ struct SimulatedTriggerFunctions {
 
     private mutating func recordProcessed(_ changes: ArraySlice<StreamedChange>, of call: Call) {
         for change in changes {
-            let isNew = self.processed[call.shard, default: Processed()].sequences
+            let isNew = self.processed[call.shard, default: ShardProgress()].sequences
                 .insert(change.sequence).inserted
             // The next leader cannot wait for an abandoned call. It redelivers the changes first,
             // unless their shard has expired.
@@ -184,25 +184,25 @@ struct SimulatedTriggerFunctions {
 
     /// Whether a change was processed, or needs no processing because no filter selects it.
     func hasProcessed(_ sequence: UInt64, of shard: Shard) -> Bool {
-        self.isFiltered && !FilteredMapping.selects(sequence)
+        self.isFiltered && !FilteredTriggerFixture.matchesFilter(sequence: sequence)
             || self.processed[shard]?.sequences.contains(sequence) == true
     }
 }
 
-extension World {
+extension SimulatedCluster {
     /// Reports a stream record that the trigger's function has not processed.
-    func triggerViolation(_ forms: WorkloadRequestBuilder, on machine: Machine) -> String? {
+    func findTriggerViolation(builder forms: WorkloadRequestBuilder, on machine: SimulatedMachine) -> String? {
         if let fault = self.functions.violation { return fault }
         guard let process = machine.process, !machine.disk.isCorrupt,
             process.loop.node.reporter.hasTriggers(WorkloadRequestBuilder.table)
         else { return nil }
         // This also covers records that the stream has already trimmed.
         guard !process.loop.node.hasWaitingTriggers else {
-            return "a trigger of \(self.name(machine.index)) never becomes idle"
+            return "a trigger of \(self.nodeName(machine.index)) never becomes idle"
         }
         let tags = process.loop.node.reporter.knownTriggers.map(\.description.trigger.settings.tags)
-        if self.functions.isFiltered, !tags.contains(FilteredMapping.tags) {
-            return "\(self.name(machine.index)) has lost the tags of its mapping"
+        if self.functions.isFiltered, !tags.contains(FilteredTriggerFixture.tags) {
+            return "\(self.nodeName(machine.index)) has lost the tags of its mapping"
         }
         let region = process.loop.node.settings.regionName
         for partition in process.loop.node.reporter.writtenPartitions(of: WorkloadRequestBuilder.table) {
@@ -215,7 +215,7 @@ extension World {
                 !self.functions.hasProcessed($0.position.number, of: shard)
             }
             guard let missed else { continue }
-            let name = forms.keyName(stored: missed.key.bytes)
+            let name = forms.historyKey(stored: missed.key.bytes)
             return "the stream's function in \(region) did not receive "
                 + "\(String(decoding: name, as: UTF8.self)) of \(missed.position.number)"
         }

@@ -52,7 +52,7 @@ struct SimulationEventQueue: ~Copyable {
     /// The time of the entry that was removed last.
     private var now: UInt64 = 0
 
-    mutating func schedule(_ kind: Kind, _ number: Int, _ processEpoch: UInt32 = 0, at instant: Instant) {
+    mutating func schedule(_ kind: Kind, _ number: Int, epoch processEpoch: UInt32 = 0, at instant: Instant) {
         self.sequence += 1
         let entry = Entry(
             at: instant.nanoseconds,
@@ -74,7 +74,7 @@ struct SimulationEventQueue: ~Copyable {
     }
 
     /// Takes out the first entry if it is due by `limit`.
-    mutating func pop(by limit: UInt64) -> Entry? {
+    mutating func popEvent(dueBy limit: UInt64) -> Entry? {
         let next: Entry? = self.imminent.isEmpty ? nil : self.imminent[0]
         if let first = self.heap.first, next.map({ first < $0 }) ?? true {
             guard first.at <= limit else { return nil }

@@ -22,14 +22,14 @@ public struct WallClock {
     }
 
     /// Sets the clock's offset and drift from now on, as `atoll fault clock` does.
-    mutating func set(_ setting: ClusterPlan.ClockSetting, now: Instant) {
+    mutating func setOffsetAndDrift(_ setting: ClusterPlan.ClockSetting, now: Instant) {
         (self.offset, self.drift, self.since) = (setting.offset, setting.drift, now)
     }
 
     /// Steps the clock, which keeps its rate and what it has gained by it.
-    mutating func step(to offset: Int64) { self.offset = offset }
+    mutating func step(toOffset offset: Int64) { self.offset = offset }
 
-    public func now(_ instant: Instant) -> WallTime {
+    public func time(at instant: Instant) -> WallTime {
         var time = Int64(Self.epoch + self.offlineTime + instant.nanoseconds) + self.offset
         if self.drift != 0 {
             time += Int64(instant.since(self.since)) / 1_000_000 * Int64(self.drift)

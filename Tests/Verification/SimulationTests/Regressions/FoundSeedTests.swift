@@ -10,8 +10,8 @@ import Testing
         var seconds: UInt64
         var mistake: String
         /// As it was drawn when the seed was found.
-        var tables = ScenarioGenerator.Tables.plain
-        var requests = ScenarioGenerator.Requests.single
+        var tables = ScenarioGenerator.TableFeatures.plain
+        var requests = ScenarioGenerator.RequestKinds.single
         /// Found when disks were lost, and tables made and changed in several manners.
         var isRecent = false
         var testDescription: String { "seed \(self.seed): \(self.mistake)" }
@@ -114,7 +114,7 @@ import Testing
         given.requests = found.requests
         var options = SimulationOptions()
         options.checksInvariants = true
-        var scenario = ScenarioGenerator.scenario(seed: found.seed, given)
+        var scenario = ScenarioGenerator.makeScenario(seed: found.seed, overrides: given)
         if !found.isRecent {
             scenario.faults.removeAll { FaultKind.drawnLast.contains($0.fault.kind) }
             scenario.churn?.strategy = .free

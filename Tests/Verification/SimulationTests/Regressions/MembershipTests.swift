@@ -12,7 +12,7 @@ import Testing
         given.faults = .kinds(kinds)
         var options = SimulationOptions()
         options.checksInvariants = true
-        return Simulator.run(ScenarioGenerator.scenario(seed: seed, given), options)
+        return Simulator.run(ScenarioGenerator.makeScenario(seed: seed, overrides: given), options)
     }
 
     /// Of `atoll sim --seed 1120 --for 20s`: a region's former cursor was taken for its new one, so
@@ -37,7 +37,7 @@ import Testing
         given.faults = .kinds([.rejoin, .replication])
         let regions = Array(ClusterPlan.regionNames.prefix(3))
         given.plan = ClusterPlan(name: "3x3", regions: regions, nodesPerRegion: 3)
-        let report = Simulator.run(ScenarioGenerator.scenario(seed: 55, given), SimulationOptions())
+        let report = Simulator.run(ScenarioGenerator.makeScenario(seed: 55, overrides: given), SimulationOptions())
         #expect(report.isHistoryChecked && report.isGood, "\(report.failures) \(report.inconclusiveReasons)")
     }
 }

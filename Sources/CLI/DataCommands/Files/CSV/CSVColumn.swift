@@ -9,7 +9,7 @@ struct CSVColumn {
         let text: [UInt8]
         let line: Int
 
-        init(_ field: CSVRecords.Field, _ line: Int) {
+        init(_ field: CSVRecordReader.Field, _ line: Int) {
             self.text = Array(field.prefix(200))
             self.line = line
         }
@@ -50,7 +50,7 @@ struct CSVColumn {
         self.declared = declared
     }
 
-    mutating func add(_ field: CSVRecords.Field, line: Int, decimal: UInt8?) {
+    mutating func observeValue(_ field: CSVRecordReader.Field, line: Int, decimal: UInt8?) {
         let text = CSVValue.trimmed(field)
         guard !text.isEmpty else {
             self.hasBlank = true
@@ -64,7 +64,7 @@ struct CSVColumn {
         }
         if decimal.map({ CSVValue.isNumber(text, decimal: $0) }) ?? CSVValue.isNumber(text) {
             self.numbers += 1
-            if decimal == nil { self.addNumber(text, line: line) }
+            if decimal == nil { self.observeNumber(text, line: line) }
             return
         }
         if self.firstNonNumber == nil { self.firstNonNumber = Cell(field, line) }
@@ -77,13 +77,13 @@ struct CSVColumn {
             }
         } else if CSVValue.isNullMarker(text) {
             self.nullMarkers += 1
-        } else if let document = CSVValue.document(field) {
+        } else if let document = CSVValue.parseConsoleDocument(field) {
             self.documents += 1
             if !document.type.isSet, field.contains(0x22) { self.hasTypedDocument = true }
         }
     }
 
-    private mutating func addNumber(_ text: CSVRecords.Field, line: Int) {
+    private mutating func observeNumber(_ text: CSVRecordReader.Field, line: Int) {
         guard let point = text.firstIndex(of: .point) else {
             if text.count > (text.first == 0x2D ? 4 : 3) { self.hasUngroupedThousands = true }
             return
@@ -111,7 +111,7 @@ struct CSVColumn {
         if let declared = self.declared {
             let type = ColumnType(console: declared)
             let isMixed = type == .dynamoDBJSON && !hasOnlyDocuments
-            let count = DisplayFormat.count(self.values - self.documents, "value")
+            let count = DisplayFormat.pluralize(self.values - self.documents, "value")
             return (type, isMixed ? "\(name): \(count) not in DynamoDB JSON, kept as text" : nil)
         }
         if self.documents > 0, isFromConsole || hasOnlyDocuments && self.hasTypedDocument {
@@ -126,7 +126,7 @@ struct CSVColumn {
             let cell = isBoolean ? self.firstNonBoolean : self.firstNonNumber
         else { return (.string, nil) }
         let kind = isBoolean ? "boolean" : "number"
-        let fix = Self.fix(for: cell.text[...]) ?? "to change that: --write-mapping FILE"
+        let fix = Self.suggestFix(for: cell.text[...]) ?? "to change that: --write-mapping FILE"
         return (.string, "\(name) is inferred as string, not \(kind), because of \(cell); \(fix)")
     }
 
@@ -147,7 +147,7 @@ struct CSVColumn {
         return (.number, "\(name) is inferred as number, so \(cell) loses its last zero; \(fix)")
     }
 
-    private static func fix(for text: CSVRecords.Field) -> String? {
+    private static func suggestFix(for text: CSVRecordReader.Field) -> String? {
         if CSVValue.isNullMarker(text) {
             return "if that is a missing value: --null " + Escape.shell(String(utf8: text))
         }

@@ -5,16 +5,16 @@ import UserText
 ///
 /// Every guess that changes the result adds a warning with the flag that overrides it.
 struct CSVLayout {
-    private typealias Record = CSVRecords.Record
+    private typealias Record = CSVRecordReader.Record
 
     private static let sampleRows = 50
     private static let sampleBytes = 1 << 20
     /// In the order of preference: a comma is more often part of a value than a tab is.
     private static let delimiters = Array("\t;,|".utf8)
 
-    private(set) var dialect: CSVRecords.Dialect
+    private(set) var dialect: CSVRecordReader.Dialect
     /// The fields of the header; they are all empty in a file without one.
-    private(set) var header: [CSVRecords.Field] = []
+    private(set) var header: [CSVRecordReader.Field] = []
     /// The line of the header, or 0.
     private(set) var headerLine = 0
     private(set) var isHeaderQuoted = false
@@ -23,16 +23,16 @@ struct CSVLayout {
     private(set) var warnings: [String] = []
 
     init(_ input: ImportInput, _ options: CSVOptions) throws(ClusterError) {
-        self.dialect = try Self.dialect(input, options)
+        self.dialect = try Self.detectDialect(of: input, options: options)
         if options.hasQuotes == nil, self.dialect.delimiter == 0x09 { try self.detectQuotes(input) }
-        var rows = try Self.sample(input, self.dialect)
+        var rows = try Self.sampleRecords(from: input, dialect: self.dialect)
         if options.hasHeader, options.skippedLines == nil {
-            rows.removeFirst(self.skipTitles(in: rows))
+            rows.removeFirst(self.skipTitleRows(in: rows))
         }
         guard let first = rows.first else { return }
         self.dialect.skippedLines = first.line - 1
         self.dialect.trimsSpaces = options.trimsSpaces ?? false
-        let untrimmed = try Self.sample(input, self.dialect, rows: 1).first
+        let untrimmed = try Self.sampleRecords(from: input, dialect: self.dialect, rows: 1).first
         if options.trimsSpaces == nil, untrimmed?.fields != first.fields,
             options.hasHeader
                 || untrimmed?.fields.dropFirst().allSatisfy({ $0.first == 0x20 }) == true
@@ -41,7 +41,7 @@ struct CSVLayout {
             self.warnings.append("spaces around fields are trimmed; to keep them: --spaces keep")
         }
         let row = self.dialect.trimsSpaces ? first : untrimmed ?? first
-        try Self.validate(row, in: input, isHeader: options.hasHeader)
+        try Self.validateFirstRow(row, in: input, isHeader: options.hasHeader)
         self.header = options.hasHeader ? row.fields : row.fields.map { _ in [] }
         self.headerLine = options.hasHeader ? row.line : 0
         self.isHeaderQuoted = row.quotedFields == row.fields.count
@@ -51,7 +51,7 @@ struct CSVLayout {
         self.hasTrailingDelimiters = longer * 2 >= rows.count
         if options.delimiter == nil, row.fields.count == 1 { self.suggestDelimiter(rows) }
         if options.hasHeader, options.skippedLines == nil,
-            let value = row.fields.first(where: CSVValue.resemblesData)
+            let value = row.fields.first(where: CSVValue.isUnlikelyColumnName)
         {
             self.warnings.append(
                 "line \(row.line) is read as the header, but \(CSVValue.quoted(value)) looks like "
@@ -60,39 +60,39 @@ struct CSVLayout {
         }
     }
 
-    private static func validate(_ row: Record, in input: ImportInput, isHeader: Bool)
+    private static func validateFirstRow(_ row: Record, in input: ImportInput, isHeader: Bool)
         throws(ClusterError)
     {
-        func failure(_ message: String, _ hint: String, at position: TextPosition? = nil)
+        func makeError(_ message: String, _ hint: String, at position: TextPosition? = nil)
             -> ClusterError
         {
             let position = position ?? TextPosition(line: row.line)
             return ClusterError(InputError(input.name, at: position, message, hint: hint))
         }
         if let rejection = row.failure {
-            throw failure(rejection.reason, "To skip lines before the header: --skip-rows N")
+            throw makeError(rejection.reason, "To skip lines before the header: --skip-rows N")
         }
-        guard row.fields.count <= CSVRecords.columnsMax else {
-            throw failure(
-                "more than \(DisplayFormat.grouped(CSVRecords.columnsMax)) columns",
+        guard row.fields.count <= CSVRecordReader.columnsMax else {
+            throw makeError(
+                "more than \(DisplayFormat.groupThousands(CSVRecordReader.columnsMax)) columns",
                 "Check --delimiter, or convert the file to JSON lines."
             )
         }
         if isHeader, let position = row.invalidUTF8 {
-            let hint = TextEncoding.hint(for: input.name, hasOption: true)
-            throw failure("not valid UTF-8", hint, at: position)
+            let hint = TextEncoding.conversionHint(for: input.name, hasOption: true)
+            throw makeError("not valid UTF-8", hint, at: position)
         }
     }
 
     /// Returns the first rows that have a value.
-    private static func sample(
-        _ input: ImportInput,
-        _ dialect: CSVRecords.Dialect,
+    private static func sampleRecords(
+        from input: ImportInput,
+        dialect: CSVRecordReader.Dialect,
         rows max: Int = sampleRows
     )
         throws(ClusterError) -> [Record]
     {
-        let records = CSVRecords(input, dialect)
+        let records = CSVRecordReader(input, dialect)
         var (rows, bytes) = ([Record](), 0)
         while rows.count < max, bytes < self.sampleBytes, let row = try records.next() {
             guard row.width > 0 || row.failure != nil else { continue }
@@ -103,25 +103,25 @@ struct CSVLayout {
     }
 
     /// Returns the most frequent number of fields, and how many rows have it.
-    private static func usualCount(in rows: [Record]) -> (fields: Int, rows: Int) {
+    private static func mostCommonFieldCount(in rows: [Record]) -> (fields: Int, rows: Int) {
         let counts = Dictionary(rows.map { ($0.fields.count, 1) }, uniquingKeysWith: +)
         return counts.max { ($0.value, $0.key) < ($1.value, $1.key) }.map { ($0, $1) } ?? (0, 0)
     }
 
     // MARK: Dialect
 
-    private static func dialect(_ input: ImportInput, _ options: CSVOptions) throws(ClusterError)
-        -> CSVRecords.Dialect
+    private static func detectDialect(of input: ImportInput, options: CSVOptions) throws(ClusterError)
+        -> CSVRecordReader.Dialect
     {
         let start = try InputStream(input).next() ?? []
         let line = start.prefix { $0 != 0x0A && $0 != 0x0D }
-        var dialect = CSVRecords.Dialect(delimiter: options.delimiter ?? .comma)
+        var dialect = CSVRecordReader.Dialect(delimiter: options.delimiter ?? .comma)
         dialect.hasQuotes = options.hasQuotes ?? true
         dialect.trimsSpaces = options.trimsSpaces ?? true
         dialect.endsLinesWithCR = start[line.count...].first { $0 != 0x0D } ?? 0x0A != 0x0A
         dialect.skippedLines = options.skippedLines ?? 0
         // Excel's `sep=;` line, which other programs may quote or pad with delimiters.
-        let words = line.prefix(CSVRecords.columnsMax).filter { $0 != 0x22 }
+        let words = line.prefix(CSVRecordReader.columnsMax).filter { $0 != 0x22 }
         if String(utf8: words.prefix(4)).lowercased() == "sep=", words.count > 4, words[4] < 0x80,
             words[5...].allSatisfy({ $0 == words[4] || $0 == 0x20 })
         {
@@ -134,12 +134,12 @@ struct CSVLayout {
         var (best, bestScore) = (dialect, (0, 0))
         for delimiter in self.delimiters {
             dialect.delimiter = delimiter
-            let rows = try self.sample(input, dialect)
+            let rows = try self.sampleRecords(from: input, dialect: dialect)
             let split = rows.filter { $0.fields.count > 1 && $0.failure == nil }
-            let usual = self.usualCount(in: split)
+            let usual = self.mostCommonFieldCount(in: split)
             // A delimiter that the first row lacks counts only if that row is a title.
             let isInFirstRow = split.first?.line == rows.first?.line
-            let isBelowTitle = self.titleCount(in: rows) != nil
+            let isBelowTitle = self.titleRowCount(in: rows) != nil
             guard isInFirstRow || isBelowTitle || !options.hasHeader else { continue }
             let score = (split.count + usual.rows, usual.fields)
             if score > bestScore { (best, bestScore) = (dialect, score) }
@@ -168,12 +168,12 @@ struct CSVLayout {
         var hasQuote = false
         while !hasQuote, let piece = try stream.next() { hasQuote = piece.contains(0x22) }
         guard hasQuote else { return }
-        let records = CSVRecords(input, self.dialect)
+        let records = CSVRecordReader(input, self.dialect)
         var (quoting, literal, firstLine, isAffected) = (0, 0, Int?.none, false)
         while let row = try records.next() {
             isAffected = isAffected || row.quotedFields > 0
             if row.failure != nil || row.hasBareQuote
-                || row.resemblesRows(of: row.fields.count, delimiter: 0x09)
+                || row.looksLikeSeveralRows(columns: row.fields.count, delimiter: 0x09)
             {
                 literal += 1
                 firstLine = firstLine ?? row.line
@@ -194,7 +194,7 @@ struct CSVLayout {
 
     /// Returns the index of the first row that is about as wide as the table.
     private static func firstFullRow(in rows: [Record]) -> Int? {
-        let count = self.usualCount(in: rows).fields
+        let count = self.mostCommonFieldCount(in: rows).fields
         let width = rows.filter { $0.fields.count == count }.map(\.width).max() ?? 0
         return rows.firstIndex {
             $0.failure == nil && $0.width * 2 > width && $0.fields.count >= width
@@ -202,26 +202,26 @@ struct CSVLayout {
     }
 
     /// Returns the number of title rows above the header, or nil without evidence of any.
-    private static func titleCount(in rows: [Record]) -> Int? {
+    private static func titleRowCount(in rows: [Record]) -> Int? {
         guard let index = self.firstFullRow(in: rows), index > 0 else { return nil }
         let (title, header, data) = (rows[0], rows[index], rows[(index + 1)...])
         let isApart = header.line > rows[index - 1].line + 1 && data.first?.line == header.line + 1
         let isPhrase =
             title.text.first == 0x23 || title.width == 1 && title.fields[0].contains(0x20)
         // Columns may be named after years, but only below an unmistakable title.
-        guard !header.fields.contains(where: CSVValue.resemblesData) else {
-            return isPhrase && isApart && !CSVValue.resemblesData(header.fields[0]) ? index : nil
+        guard !header.fields.contains(where: CSVValue.isUnlikelyColumnName) else {
+            return isPhrase && isApart && !CSVValue.isUnlikelyColumnName(header.fields[0]) ? index : nil
         }
-        let hasDataBelow = data.first?.fields.contains(where: CSVValue.resemblesData) == true
+        let hasDataBelow = data.first?.fields.contains(where: CSVValue.isUnlikelyColumnName) == true
         let isNarrow = title.width * 2 <= header.width || title.fields.count < header.width
         return isApart || isPhrase || hasDataBelow && isNarrow ? index : nil
     }
 
     /// Returns the number of title rows, and adds a warning about them.
-    private mutating func skipTitles(in rows: [Record]) -> Int {
+    private mutating func skipTitleRows(in rows: [Record]) -> Int {
         guard let index = Self.firstFullRow(in: rows), index > 0 else { return 0 }
         let (title, line) = (CSVValue.quoted(rows[0].fields.first ?? []), rows[index].line)
-        guard let count = Self.titleCount(in: rows) else {
+        guard let count = Self.titleRowCount(in: rows) else {
             self.warnings.append(
                 "line \(rows[0].line) is read as the header, but names fewer columns than line "
                     + "\(line) has; if it is a title: --skip-rows \(line - 1)"
@@ -236,7 +236,7 @@ struct CSVLayout {
     }
 }
 
-extension CSVRecords.Record {
+extension CSVRecordReader.Record {
     /// The position of the first byte that is not valid UTF-8.
     var invalidUTF8: TextPosition? {
         guard self.text.contains(where: { $0 >= 0x80 }) else { return nil }

@@ -24,32 +24,32 @@ final class CSVSource: ImportSource {
         self.warnings = layout.warnings
         self.fieldsMin =
             layout.header.lastIndex { !$0.isEmpty }.map { $0 + 1 } ?? layout.header.count
-        self.columns = try self.namedColumns()
-        try self.scan()
+        self.columns = try self.columnsFromHeader()
+        try self.scanColumnValues()
         let key = try ImportRowSample(self, names: self.columns.map(\.name)).key
-        self.relations = [Relation(name: Relation.rows, columns: self.typedColumns(), key: key)]
+        self.relations = [Relation(name: Relation.rows, columns: self.inferColumnTypes(), key: key)]
     }
 
-    func read(_ take: (Row) throws(ClusterError) -> Bool) throws(ClusterError) {
-        let records = CSVRecords(self.input, self.layout.dialect)
+    func forEachRow(_ take: (Row) throws(ClusterError) -> Bool) throws(ClusterError) {
+        let records = CSVRecordReader(self.input, self.layout.dialect)
         while let record = try records.next() {
-            guard self.isRow(record), !self.isRepeatedHeader(record) else { continue }
-            let cells = self.rejection(of: record).map { .failure($0) } ?? self.cells(of: record)
+            guard self.isDataRow(record), !self.isRepeatedHeader(record) else { continue }
+            let cells = self.rejectionReason(for: record).map { .failure($0) } ?? self.makeCells(from: record)
             guard try take(Row(line: record.line, cells: cells)) else { return }
         }
     }
 
     // MARK: Columns
 
-    private func namedColumns() throws(ClusterError) -> [CSVColumn] {
+    private func columnsFromHeader() throws(ClusterError) -> [CSVColumn] {
         // Spreadsheets and pandas leave columns without a name.
         let names = self.layout.header.enumerated().map {
-            $1.isEmpty ? "column\($0 + 1)" : String(utf8: self.unescaped($1))
+            $1.isEmpty ? "column\($0 + 1)" : String(utf8: self.unescapeFormula($1))
         }
         var positions: [String: Int] = [:]
         for (index, name) in names.enumerated() {
             guard let first = positions.updateValue(index, forKey: name) else { continue }
-            throw InputStream(self.input).failure(
+            throw InputStream(self.input).makeError(
                 "columns \(first + 1) and \(index + 1) have the same name, "
                     + CSVValue.quoted(Array(name.utf8)[...]),
                 line: self.layout.headerLine,
@@ -76,30 +76,30 @@ final class CSVSource: ImportSource {
     }
 
     /// Passes every value to its column, and warns about the first row with each kind of problem.
-    private func scan() throws(ClusterError) {
+    private func scanColumnValues() throws(ClusterError) {
         enum Problem { case header, encoding, quote, spaces }
         var (columns, seen) = (self.columns, Set<Problem>())
         func warnOnce(_ problem: Problem, _ text: @autoclosure () -> String) {
             if seen.insert(problem).inserted { self.warnings.append(text()) }
         }
         let (dialect, options) = (self.layout.dialect, self.options)
-        let records = CSVRecords(self.input, dialect)
+        let records = CSVRecordReader(self.input, dialect)
         while let record = try records.next() {
             let line = record.line
-            guard self.isRow(record) else { continue }
+            guard self.isDataRow(record) else { continue }
             guard !self.isRepeatedHeader(record) else {
                 warnOnce(.header, "line \(line) repeats the header; such lines are skipped")
                 continue
             }
-            guard self.rejection(of: record) == nil else {
+            guard self.rejectionReason(for: record) == nil else {
                 guard let position = record.invalidUTF8 else { continue }
                 let error = InputError(self.input.name, at: position, "not valid UTF-8", hint: "")
-                let hint = TextEncoding.hint(for: self.input.name, hasOption: true)
+                let hint = TextEncoding.conversionHint(for: self.input.name, hasOption: true)
                 warnOnce(.encoding, "\(error). \(hint)")
                 continue
             }
             if options.hasQuotes == nil,
-                record.resemblesRows(of: columns.count, delimiter: dialect.delimiter)
+                record.looksLikeSeveralRows(columns: columns.count, delimiter: dialect.delimiter)
             {
                 let fix = "if quotes are text: --quote none"
                 warnOnce(.quote, "a quote in line \(line) encloses lines that look like rows; \(fix)")
@@ -107,8 +107,8 @@ final class CSVSource: ImportSource {
             let mayBePadded =
                 options.trimsSpaces == nil && !dialect.trimsSpaces && record.quotedFields == 0
             for index in 0..<min(columns.count, record.fields.count) {
-                guard let field = self.value(record.fields[index]) else { continue }
-                columns[index].add(field, line: line, decimal: options.decimal)
+                guard let field = self.nonNullValue(of: record.fields[index]) else { continue }
+                columns[index].observeValue(field, line: line, decimal: options.decimal)
                 guard mayBePadded, field.first == 0x20 || field.last == 0x20 else { continue }
                 let fix = "to trim fields: --spaces trim"
                 warnOnce(.spaces, "\(CSVValue.quoted(field)) in line \(line) has outer spaces; \(fix)")
@@ -117,7 +117,7 @@ final class CSVSource: ImportSource {
         self.columns = columns
     }
 
-    private func typedColumns() -> [Relation.Column] {
+    private func inferColumnTypes() -> [Relation.Column] {
         // Spreadsheets write semicolons in the locales whose decimal separator is a comma.
         let hasSemicolons = self.layout.dialect.delimiter == 0x3B
         let mayGroup =
@@ -131,7 +131,7 @@ final class CSVSource: ImportSource {
         let warnings = verdicts.compactMap(\.warning)
         self.warnings += warnings.prefix(Self.typeWarningsMax)
         if warnings.count > Self.typeWarningsMax {
-            let rest = DisplayFormat.count(warnings.count - Self.typeWarningsMax, "more column")
+            let rest = DisplayFormat.pluralize(warnings.count - Self.typeWarningsMax, "more column")
             self.warnings.append("similar warnings are omitted for \(rest)")
         }
         return zip(self.columns, verdicts).map { Relation.Column(name: $0.name, type: $1.type) }
@@ -140,15 +140,15 @@ final class CSVSource: ImportSource {
     // MARK: Rows
 
     /// Whether a record is neither the header nor an empty row of a spreadsheet.
-    private func isRow(_ record: CSVRecords.Record) -> Bool {
+    private func isDataRow(_ record: CSVRecordReader.Record) -> Bool {
         record.line != self.layout.headerLine
-            && (record.failure != nil || record.fields.count > CSVRecords.columnsMax
+            && (record.failure != nil || record.fields.count > CSVRecordReader.columnsMax
                 || record.quotedFields == 1 && self.columns.count == 1
                 || record.fields.contains { !CSVValue.trimmed($0).isEmpty })
     }
 
     /// Whether a record is the header again, as in files that were concatenated.
-    private func isRepeatedHeader(_ record: CSVRecords.Record) -> Bool {
+    private func isRepeatedHeader(_ record: CSVRecordReader.Record) -> Bool {
         let header = self.layout.header
         guard header.count > 1, record.failure == nil, self.layout.headerLine > 0,
             record.fields.dropFirst().elementsEqual(header.dropFirst())
@@ -156,43 +156,43 @@ final class CSVSource: ImportSource {
         return record.fields[0] == header[0] || record.fields[0] == [0xEF, 0xBB, 0xBF] + header[0]
     }
 
-    private func rejection(of record: CSVRecords.Record) -> RowRejection? {
+    private func rejectionReason(for record: CSVRecordReader.Record) -> RowRejection? {
         if let failure = record.failure { return failure }
         let (count, expected) = (record.fields.count, self.columns.count)
         // In a single row, an extra empty field more likely shows a delimiter inside a value.
         let isPadded =
             self.layout.hasTrailingDelimiters && record.width <= expected
-            && count <= CSVRecords.columnsMax
+            && count <= CSVRecordReader.columnsMax
         guard count >= self.fieldsMin, count <= expected || isPadded else {
             let model = self.options.hasHeader ? "the header" : "the first row"
             return RowRejection(
-                "expected \(DisplayFormat.count(expected, "field")), as in \(model)",
-                found: count > CSVRecords.columnsMax ? "over \(CSVRecords.columnsMax)" : "\(count)"
+                "expected \(DisplayFormat.pluralize(expected, "field")), as in \(model)",
+                found: count > CSVRecordReader.columnsMax ? "over \(CSVRecordReader.columnsMax)" : "\(count)"
             )
         }
         return record.invalidUTF8 == nil ? nil : RowRejection("not valid UTF-8; set --encoding")
     }
 
-    private func unescaped(_ field: CSVRecords.Field) -> CSVRecords.Field {
+    private func unescapeFormula(_ field: CSVRecordReader.Field) -> CSVRecordReader.Field {
         self.options.unescapesFormulas && CSVValue.isEscapedFormula(field)
             ? field.dropFirst() : field
     }
 
     /// Returns nil for a missing value.
-    private func value(_ field: CSVRecords.Field) -> CSVRecords.Field? {
+    private func nonNullValue(of field: CSVRecordReader.Field) -> CSVRecordReader.Field? {
         field.isEmpty || self.options.nulls.contains { $0[...] == field }
-            ? nil : self.unescaped(field)
+            ? nil : self.unescapeFormula(field)
     }
 
-    private func cells(of record: CSVRecords.Record) -> Result<Row.Cells, RowRejection> {
+    private func makeCells(from record: CSVRecordReader.Record) -> Result<Row.Cells, RowRejection> {
         var cells: Row.Cells = []
         for (column, field) in zip(self.columns, record.fields) {
-            guard let field = self.value(field) else { continue }
+            guard let field = self.nonNullValue(of: field) else { continue }
             var value = AttributeValue.string(Array(field))
             if column.declared?.code == "NULL" {
                 value = .null
             } else if column.declared == .binarySet {
-                guard let set = Self.binarySet(field) else {
+                guard let set = Self.parseBinarySet(field) else {
                     return .failure(RowRejection("not a set of base64", found: CSVValue.quoted(field)))
                 }
                 value = set
@@ -202,15 +202,15 @@ final class CSVSource: ImportSource {
         return .success(cells)
     }
 
-    private static func binarySet(_ field: CSVRecords.Field) -> AttributeValue? {
-        guard case .stringSet(let texts) = CSVValue.document(field) else { return nil }
+    private static func parseBinarySet(_ field: CSVRecordReader.Field) -> AttributeValue? {
+        guard case .stringSet(let texts) = CSVValue.parseConsoleDocument(field) else { return nil }
         var members: Set<[UInt8]> = []
         for text in texts {
-            guard case .binary(let bytes) = try? ColumnType.binary.converted(.string(text)) else {
+            guard case .binary(let bytes) = try? ColumnType.binary.convertValue(.string(text)) else {
                 return nil
             }
             members.insert(bytes)
         }
-        return .binarySet(AttributeValue.canonical(Array(members)))
+        return .binarySet(AttributeValue.sortedUnique(Array(members)))
     }
 }

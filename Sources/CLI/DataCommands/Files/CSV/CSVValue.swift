@@ -5,7 +5,7 @@ import UserText
 
 /// Recognizes what the text of one CSV field holds.
 enum CSVValue {
-    typealias Field = CSVRecords.Field
+    typealias Field = CSVRecordReader.Field
 
     /// Returns a field in quotes, for a message.
     static func quoted(_ field: Field) -> String {
@@ -35,7 +35,7 @@ enum CSVValue {
     }
 
     /// Rewrites `1.200,5` or `1,200.5` as `1200.5`; returns nil if the groups are not thousands.
-    static func ungrouped(_ field: Field, decimal: UInt8) -> Field? {
+    static func removingThousandsSeparators(_ field: Field, decimal: UInt8) -> Field? {
         let separator: UInt8 = decimal == .comma ? .point : .comma
         let sign = field.prefix(field.first == 0x2D ? 1 : 0)
         let whole = field[sign.endIndex...].prefix { $0 != decimal }
@@ -54,7 +54,7 @@ enum CSVValue {
 
     /// Whether a field is a number with this decimal separator, and the other one for thousands.
     static func isNumber(_ field: Field, decimal: UInt8) -> Bool {
-        self.ungrouped(field, decimal: decimal).map(self.isNumber) ?? false
+        self.removingThousandsSeparators(field, decimal: decimal).map(self.isNumber) ?? false
     }
 
     /// Whether a field consists of digits and the signs that surround numbers.
@@ -65,7 +65,7 @@ enum CSVValue {
     }
 
     /// Whether a field is a number, a date or an email address, and so an unlikely column name.
-    static func resemblesData(_ field: Field) -> Bool {
+    static func isUnlikelyColumnName(_ field: Field) -> Bool {
         field.contains(where: \.isDigit)
             && field.allSatisfy { $0.isDigit || "+-.,:/ ".utf8.contains($0) }
             || field.count > 10 && field.prefix(4).allSatisfy(\.isDigit)
@@ -93,31 +93,31 @@ enum CSVValue {
     // MARK: The DynamoDB console
 
     /// Reads a list, map or set as the console exports it, such as `[{"S":"a"}]` or `{1,2}`.
-    static func document(_ field: Field) -> AttributeValue? {
-        func value(_ type: String, _ json: some Sequence<UInt8>) -> AttributeValue? {
+    static func parseConsoleDocument(_ field: Field) -> AttributeValue? {
+        func decodeAttribute(_ type: String, _ json: some Sequence<UInt8>) -> AttributeValue? {
             let text = Array("{\"v\":{\"\(type)\":".utf8) + Array(json) + Array("}}".utf8)
-            return (try? ItemJSON.read(text))?.unpacked().entries.first?.value
+            return (try? ItemJSON.parseItem(text))?.unpacked().entries.first?.value
         }
         let isList = field.first == 0x5B && field.last == 0x5D
         guard isList || field.first == 0x7B && field.last == 0x7D else { return nil }
         if let json = try? JSONValue(parsing: Array(field)) {
             // The request parser ignores unknown members, which would drop data here.
             let values = json.array ?? json.members?.map(\.value) ?? []
-            return values.allSatisfy(self.isTyped) ? value(isList ? "L" : "M", field) : nil
+            return values.allSatisfy(self.isDynamoDBJSON) ? decodeAttribute(isList ? "L" : "M", field) : nil
         }
         let list = [0x5B] + Array(field.dropFirst().dropLast()) + [0x5D]
         guard !isList, let members = (try? JSONValue(parsing: list))?.array else { return nil }
-        if members.allSatisfy({ $0.string != nil }) { return value("SS", list) }
+        if members.allSatisfy({ $0.string != nil }) { return decodeAttribute("SS", list) }
         let numbers = members.map { JSONValue.string(String(utf8: $0.serialized())) }
-        return value("NS", JSONValue.array(numbers).serialized())
+        return decodeAttribute("NS", JSONValue.array(numbers).serialized())
     }
 
-    private static func isTyped(_ json: JSONValue) -> Bool {
+    private static func isDynamoDBJSON(_ json: JSONValue) -> Bool {
         guard let members = json.members, members.count == 1,
             AttributeType(code: Array(members[0].name.utf8)) != nil
         else { return false }
         let nested = json["L"]?.array ?? json["M"]?.members?.map(\.value) ?? []
-        return nested.allSatisfy(self.isTyped)
+        return nested.allSatisfy(self.isDynamoDBJSON)
     }
 
     // MARK: Formulas

@@ -53,11 +53,11 @@ struct JSONLayout {
     init(of input: ImportInput) throws(ClusterError) {
         let scanner = JSONScanner(input)
         let isArray = try scanner.consume("[")
-        var outline = Outline(scanner: scanner)
-        let first = outline.next()
+        var outline = StructureSampler(scanner: scanner)
+        let first = outline.sampleNextValue()
         let isAlone = !isArray && (outline.isPartial || (try? scanner.peek()) == nil)
-        self.shape = Self.shape(of: first)
-        self.models = self.shape == .envelopes ? first.list("DataModel") : []
+        self.shape = Self.detectShape(of: first)
+        self.models = self.shape == .envelopes ? first.arrayMember("DataModel") : []
         if input.from == "." {
             (self.shape, self.models, self.isVerbatim) = (.records, [], true)
         } else if let from = input.from {
@@ -68,13 +68,13 @@ struct JSONLayout {
                 (self.shape, self.models) = (.member(from), [])
             }
         } else if self.shape == .records {
-            try Self.rejectExportParts(first, name: input.name)
-            if !isArray { try self.findList(in: first, isAlone: isAlone, name: input.name) }
+            try Self.rejectNonItemExportFile(first, name: input.name)
+            if !isArray { try self.findItemList(in: first, isAlone: isAlone, name: input.name) }
         }
-        self.isLines = self.shape == .records && !isArray && Self.hasLines(input)
+        self.isLines = self.shape == .records && !isArray && Self.isJSONLines(input)
     }
 
-    private static func shape(of first: JSONValue) -> Shape {
+    private static func detectShape(of first: JSONValue) -> Shape {
         let members = (first.members ?? []).filter { !self.metadata.contains($0.name) }
         let heads = members.compactMap { $0.value.array?.first }
         if !heads.isEmpty, members.allSatisfy({ $0.value.array != nil }),
@@ -95,7 +95,7 @@ struct JSONLayout {
         return isEnvelope && !first.isTypedItem ? .envelopes : .records
     }
 
-    private static func rejectExportParts(_ first: JSONValue, name: String) throws(ClusterError) {
+    private static func rejectNonItemExportFile(_ first: JSONValue, name: String) throws(ClusterError) {
         if first["Metadata"]?["WriteTimestampMicros"] != nil, first["Keys"] != nil {
             throw ClusterError(
                 "\(name) is an incremental export, which holds changes and not items",
@@ -111,33 +111,33 @@ struct JSONLayout {
     }
 
     /// Decides whether a plain object wraps a list of items, or is an item that has a list.
-    private mutating func findList(
+    private mutating func findItemList(
         in first: JSONValue,
         isAlone: Bool,
         name: String
     ) throws(ClusterError) {
         guard !first.isTypedItem, first["Item"]?.isTypedItem != true else { return }
         var (lists, others) = ([[String]](), [String]())
-        func visit(_ object: JSONValue, _ path: [String]) {
+        func collectListPaths(_ object: JSONValue, _ path: [String]) {
             for member in object.members ?? [] {
                 let (count, path) = (lists.count, path + [member.name])
-                if Self.isPaging(member.name), member.name.lowercased() != "results" { continue }
+                if Self.isPaginationField(member.name), member.name.lowercased() != "results" { continue }
                 if member.value.array?.first?.members != nil {
                     lists.append(path)
                 } else if path.count < 3 {
-                    visit(member.value, path)
+                    collectListPaths(member.value, path)
                 }
                 if lists.count == count { others.append(member.name.lowercased()) }
             }
         }
-        visit(first, [])
+        collectListPaths(first, [])
         guard let list = lists.first else { return }
         let path = list.joined(separator: ".")
         let isUsual = Self.listNames.contains(list[0].lowercased())
         let hasKey = others.contains { $0 == "pk" || $0.hasSuffix("id") }
         let isWrapper =
             isAlone ? others.isEmpty || isUsual && !hasKey : others.isEmpty && isUsual
-        let names = Self.listed(lists.map { $0.joined(separator: ".") })
+        let names = Self.formatNameList(lists.map { $0.joined(separator: ".") })
         if isWrapper, lists.count == 1 {
             self.shape = .member(path)
             self.warnings = [
@@ -158,25 +158,25 @@ struct JSONLayout {
     }
 
     /// Whether a name such as `totalCount` or `next_page` consists of paging words.
-    private static func isPaging(_ name: String) -> Bool {
+    private static func isPaginationField(_ name: String) -> Bool {
         let spaced = name.prefix(60).map { $0.isUppercase ? " " + $0.lowercased() : String($0) }
         let words = spaced.joined().split { !$0.isLetter }
         return !words.isEmpty && words.allSatisfy { self.pagingWords.contains(String($0)) }
     }
 
     /// Whether the first line is a whole value, or is a damaged line before a whole one.
-    private static func hasLines(_ input: ImportInput) -> Bool {
+    private static func isJSONLines(_ input: ImportInput) -> Bool {
         let scanner = JSONScanner(input)
-        guard let first = try? scanner.fragment(isLine: true) else { return false }
+        guard let first = try? scanner.readFragment(isLine: true) else { return false }
         guard let error = first.syntaxError else { return true }
         guard error.reason != .trailingBytes, !"[,".utf8.contains(first.bytes.last ?? 0),
-            let second = try? scanner.fragment(isLine: true)
+            let second = try? scanner.readFragment(isLine: true)
         else { return false }
         return second.column == 1 && second.bytes.first == 0x7B && second.syntaxError == nil
     }
 
     /// Quotes the first names for a message.
-    static func listed(_ names: [String]) -> String {
+    static func formatNameList(_ names: [String]) -> String {
         names.prefix(10).map { "\"\(Escape.terminal($0, max: 60))\"" }.joined(separator: ", ")
             + (names.count > 10 ? " and more" : "")
     }
@@ -184,7 +184,7 @@ struct JSONLayout {
     /// Reads a document of any size as a tree that keeps only the first element of each array.
     ///
     /// It stops at an error or a limit. Reading the items reports the error later.
-    private struct Outline {
+    private struct StructureSampler {
         private static let keptBytesMax = 4 << 20
         private static let readBytesMax = 64 << 20
 
@@ -197,24 +197,24 @@ struct JSONLayout {
                 && self.scanner.bytesRead < Self.readBytesMax
         }
 
-        mutating func next(depth: Int = 0, keepsAll: Bool = false) -> JSONValue {
+        mutating func sampleNextValue(depth: Int = 0, keepsAll: Bool = false) -> JSONValue {
             var (members, elements) = ([JSONValue.Member](), [JSONValue]())
             do throws(ClusterError) {
                 if depth < 4, try self.scanner.consume("{") {
                     while self.hasRoom, let name = try self.scanner.nextName() {
                         self.keptBytes += name.utf8.count + 64
                         let isModel = depth == 0 && name == "DataModel"
-                        members.append(.init(name, self.next(depth: depth + 1, keepsAll: isModel)))
+                        members.append(.init(name, self.sampleNextValue(depth: depth + 1, keepsAll: isModel)))
                     }
                 } else if try self.scanner.consume("[") {
                     while self.hasRoom, try self.scanner.nextElement() {
                         if keepsAll {
                             self.keptBytes += 64
-                            elements.append(self.next(depth: depth + 1))
+                            elements.append(self.sampleNextValue(depth: depth + 1))
                         } else if elements.isEmpty {
                             elements.append(try self.readFullValue())
                         } else {
-                            _ = try self.scanner.fragment()
+                            _ = try self.scanner.readFragment()
                         }
                     }
                     self.isPartial = !self.hasRoom
@@ -230,7 +230,7 @@ struct JSONLayout {
         private mutating func readFullValue() throws(ClusterError) -> JSONValue {
             let start = self.scanner.bytesRead
             defer { self.keptBytes += self.scanner.bytesRead - start }
-            return try self.scanner.value()
+            return try self.scanner.parseValue()
         }
     }
 }

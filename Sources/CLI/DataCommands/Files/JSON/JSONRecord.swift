@@ -15,7 +15,7 @@ struct JSONRecord {
 
     init(item: Result<JSONValue, RowRejection>) { self.item = item }
 
-    /// Unwraps a value; `isTyped` tells whether the file is DynamoDB JSON, if that is known.
+    /// Unwraps a value; `isDynamoDBJSON` tells whether the file is DynamoDB JSON, if that is known.
     init(_ value: JSONValue, isTyped: Bool?) {
         self.item = .success(value)
         var request = value

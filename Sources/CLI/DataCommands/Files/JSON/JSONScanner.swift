@@ -24,8 +24,8 @@ final class JSONScanner {
             self.bytes.withUnsafeBufferPointer { buffer in
                 var reader = JSONReader(buffer)
                 do throws(JSONError) {
-                    try reader.skip()
-                    try reader.finish()
+                    try reader.skipValue()
+                    try reader.expectEndOfInput()
                     return nil
                 } catch { return error }
             }
@@ -54,7 +54,7 @@ final class JSONScanner {
 
     /// Skips white space and returns the next byte, or nil at the end.
     func peek() throws(ClusterError) -> Unicode.Scalar? {
-        while try self.fill() {
+        while try self.fillBuffer() {
             let byte = self.piece[self.offset]
             guard byte == 0x20 || byte == 0x0A || byte == 0x0D || byte == 0x09 else {
                 return Unicode.Scalar(byte)
@@ -80,9 +80,9 @@ final class JSONScanner {
     /// Returns the name of the current object's next member, or leaves the object.
     func nextName() throws(ClusterError) -> String? {
         guard try self.hasNext(before: "}") else { return nil }
-        guard try self.peek() == "\"" else { throw self.unexpected() }
-        let name = try self.value().string
-        guard try self.consume(":") else { throw self.unexpected() }
+        guard try self.peek() == "\"" else { throw self.unexpectedByteError() }
+        let name = try self.parseValue().string
+        guard try self.consume(":") else { throw self.unexpectedByteError() }
         return name
     }
 
@@ -91,7 +91,7 @@ final class JSONScanner {
         defer { self.isFirst = false }
         if self.isFirst { return true }
         let comma = self.counter.position
-        guard try self.consume(",") else { throw self.unexpected() }
+        guard try self.consume(",") else { throw self.unexpectedByteError() }
         guard try self.peek() == end else { return true }
         let message = "invalid JSON: a comma follows the last element"
         throw ClusterError(InputError(self.name, at: comma, message, hint: ""))
@@ -100,46 +100,46 @@ final class JSONScanner {
     // MARK: Values
 
     /// Parses the next value.
-    func value() throws(ClusterError) -> JSONValue {
-        let fragment = try self.fragment()
-        guard fragment.values <= Self.valuesMax else { throw self.tooLarge(fragment) }
+    func parseValue() throws(ClusterError) -> JSONValue {
+        let fragment = try self.readFragment()
+        guard fragment.values <= Self.valuesMax else { throw self.valueTooLargeError(fragment) }
         do { return try JSONValue(parsing: fragment.bytes) } catch {
-            throw ClusterError(self.located(error, in: fragment))
+            throw ClusterError(self.errorWithFilePosition(error, in: fragment))
         }
     }
 
     /// Validates and discards the next value; its outer `levels` may have any size.
-    func skip(levels: Int = 3) throws(ClusterError) {
+    func skipValue(levels: Int = 3) throws(ClusterError) {
         if levels > 0, try self.consume("{") {
-            while try self.nextName() != nil { try self.skip(levels: levels - 1) }
+            while try self.nextName() != nil { try self.skipValue(levels: levels - 1) }
         } else if try self.consume("[") {
-            while try self.nextElement() { try self.validate(self.fragment()) }
+            while try self.nextElement() { try self.validate(self.readFragment()) }
         } else {
-            try self.validate(self.fragment())
+            try self.validate(self.readFragment())
         }
     }
 
     func validate(_ fragment: Fragment) throws(ClusterError) {
         if let error = fragment.syntaxError {
-            throw ClusterError(self.located(error, in: fragment))
+            throw ClusterError(self.errorWithFilePosition(error, in: fragment))
         }
     }
 
     /// Returns the text of the next value, or of the rest of the line, without validating it.
-    func fragment(isLine: Bool = false) throws(ClusterError) -> Fragment {
+    func readFragment(isLine: Bool = false) throws(ClusterError) -> Fragment {
         guard let first = try self.peek(),
             isLine || first > " " && !",:]}/".unicodeScalars.contains(first)
         else {
-            throw self.unexpected()
+            throw self.unexpectedByteError()
         }
         var fragment = Fragment(line: self.line, column: self.column)
-        var extent = Extent(isLine: isLine, counter: self.counter)
-        while !extent.isComplete, try self.fill() {
+        var extent = ValueEndFinder(isLine: isLine, counter: self.counter)
+        while !extent.isComplete, try self.fillBuffer() {
             let end = self.piece.withUnsafeBufferPointer { extent.scan($0, from: self.offset) }
             fragment.bytes += self.piece[self.offset..<end]
             self.offset = end
             guard fragment.bytes.count <= Self.fragmentBytesMax else {
-                throw self.tooLarge(fragment)
+                throw self.valueTooLargeError(fragment)
             }
         }
         (self.counter, fragment.values) = (extent.counter, extent.values)
@@ -148,7 +148,7 @@ final class JSONScanner {
     }
 
     /// Finds the end of a value by matching its brackets and quotes, across pieces.
-    private struct Extent {
+    private struct ValueEndFinder {
         let isLine: Bool
         var counter: LineCounter
         var values = 0
@@ -193,7 +193,7 @@ final class JSONScanner {
     }
 
     /// Returns whether a byte is available, and reads the next piece if necessary.
-    private func fill() throws(ClusterError) -> Bool {
+    private func fillBuffer() throws(ClusterError) -> Bool {
         if self.offset < self.piece.count { return true }
         self.bytesBeforePiece += self.piece.count
         (self.piece, self.offset) = (try self.stream.next() ?? [], 0)
@@ -203,13 +203,13 @@ final class JSONScanner {
     // MARK: Errors
 
     /// Translates an error in a fragment to its position in the file.
-    func located(_ error: JSONError, in fragment: Fragment) -> InputError {
+    func errorWithFilePosition(_ error: JSONError, in fragment: Fragment) -> InputError {
         var located = InputError(self.name, error, in: fragment.bytes, firstLine: fragment.line)
         if located.position?.line == fragment.line {
             located.position?.column? += fragment.column - 1
         }
         if error.reason == .badUTF8 {
-            located.hint = TextEncoding.hint(for: self.name, hasOption: true)
+            located.hint = TextEncoding.conversionHint(for: self.name, hasOption: true)
         } else if error.reason == .unexpectedEnd {
             located.hint = "The file is truncated, or a bracket is missing."
         }
@@ -217,18 +217,18 @@ final class JSONScanner {
     }
 
     /// Describes the byte that ``peek()`` has just returned.
-    private func unexpected() -> ClusterError {
+    private func unexpectedByteError() -> ClusterError {
         let rest = Array(self.piece[self.offset...].prefix(80))
         let error = JSONError(rest.isEmpty ? .unexpectedEnd : .unexpectedByte, at: 0)
         return ClusterError(
-            self.located(error, in: Fragment(bytes: rest, line: self.line, column: self.column))
+            self.errorWithFilePosition(error, in: Fragment(bytes: rest, line: self.line, column: self.column))
         )
     }
 
-    private func tooLarge(_ fragment: Fragment) -> ClusterError {
+    private func valueTooLargeError(_ fragment: Fragment) -> ClusterError {
         // A missing bracket also makes a value endless; a cut in the last token is no error.
         if let error = fragment.syntaxError, error.offset < fragment.bytes.count - 16 {
-            return ClusterError(self.located(error, in: fragment))
+            return ClusterError(self.errorWithFilePosition(error, in: fragment))
         }
         return ClusterError(
             InputError(

@@ -27,13 +27,13 @@ final class JSONSource: ImportSource {
         var warnings = self.input.warnings + self.layout.warnings + self.notes
         if let name = self.typedAttribute {
             warnings.append(
-                "\(JSONLayout.listed([name])) looks like DynamoDB JSON, but is imported as a map "
+                "\(JSONLayout.formatNameList([name])) looks like DynamoDB JSON, but is imported as a map "
                     + "because the file is plain JSON; to change that: --format dynamodb-json"
             )
         }
         return warnings
             + self.ignoredMembers.prefix(Self.namesMax - 1).map {
-                "\(JSONLayout.listed([$0])) is outside the items, and is not imported"
+                "\(JSONLayout.formatNameList([$0])) is outside the items, and is not imported"
             }
             + (self.ignoredMembers.count < Self.namesMax ? [] : ["more members are not imported"])
     }
@@ -43,7 +43,7 @@ final class JSONSource: ImportSource {
         self.format = format
         self.layout = try JSONLayout(of: input)
         self.relations = [try ImportRowSample(self).relation]
-        self.adoptModel()
+        self.useWorkbenchModelKey()
     }
 
     /// Reads the data files of an export, without inferring columns or a key.
@@ -54,12 +54,12 @@ final class JSONSource: ImportSource {
     }
 
     /// Whether at least half of the first items are DynamoDB JSON, where each value names its type.
-    static func isTyped(_ input: ImportInput) throws(ClusterError) -> Bool {
+    static func isDynamoDBJSON(_ input: ImportInput) throws(ClusterError) -> Bool {
         let (scanner, layout) = (JSONScanner(input), try JSONLayout(of: input))
         var (seen, typed, plain) = (0, 0, 0)
-        _ = try JSONWalk.run(scanner, layout) { event throws(ClusterError) in
+        _ = try JSONRecordWalker.walk(scanner, layout: layout) { event throws(ClusterError) in
             guard case .record(let text, _) = event else { return true }
-            let record = try Self.record(text, scanner, layout, isTyped: nil)
+            let record = try Self.parseRecord(text, scanner: scanner, layout: layout, isTyped: nil)
             if let item = try? record.item.get(), item.members?.isEmpty == false {
                 if item.isTypedItem { typed += 1 } else { plain += 1 }
             }
@@ -70,7 +70,7 @@ final class JSONSource: ImportSource {
     }
 
     /// Takes the key from the table's definition in a NoSQL Workbench model.
-    private func adoptModel() {
+    private func useWorkbenchModelKey() {
         guard let name = self.table,
             let model = self.layout.models.first(where: { $0["TableName"]?.string == name })
         else { return }
@@ -80,27 +80,27 @@ final class JSONSource: ImportSource {
         if !key.isEmpty, !name.isEmpty, Set(key).count == key.count {
             (self.relations[0].name, self.relations[0].key) = (name, key)
         }
-        guard !model.list("GlobalSecondaryIndexes").isEmpty else { return }
+        guard !model.arrayMember("GlobalSecondaryIndexes").isEmpty else { return }
         self.notes.append(
             "an import does not create the model's indexes; to have them, run \"atoll table "
                 + "create\" on the model first, and import with --into"
         )
     }
 
-    func read(_ take: (Row) throws(ClusterError) -> Bool) throws(ClusterError) {
+    func forEachRow(_ take: (Row) throws(ClusterError) -> Bool) throws(ClusterError) {
         let scanner = JSONScanner(self.input)
         var tables: [String] = []
         var isSelectedFound = false
-        let isAtEnd = try JSONWalk.run(scanner, self.layout) { event throws(ClusterError) in
+        let isAtEnd = try JSONRecordWalker.walk(scanner, layout: self.layout) { event throws(ClusterError) in
             switch event {
             case .warning(let text): if !self.notes.contains(text) { self.notes.append(text) }
-            case .ignoredMember(let name): Self.remember(name, in: &self.ignoredMembers)
+            case .ignoredMember(let name): Self.appendUniqueName(name, to: &self.ignoredMembers)
             case .rejection(let rejection, let line):
                 return try take(Row(line: line, cells: .failure(rejection)))
             case .record(let text, let outerTable):
-                let (cells, innerTable) = try self.cells(text, scanner)
+                let (cells, innerTable) = try self.parseCells(text, scanner: scanner)
                 if let table = outerTable ?? innerTable {
-                    Self.remember(table, in: &tables)
+                    Self.appendUniqueName(table, to: &tables)
                     guard self.layout.table.map({ $0 == table }) ?? (tables.count == 1) else {
                         return true
                     }
@@ -110,18 +110,18 @@ final class JSONSource: ImportSource {
             }
             return true
         }
-        if isAtEnd { try self.check(tables, isSelectedFound: isSelectedFound) }
+        if isAtEnd { try self.checkTableSelection(tables, isSelectedFound: isSelectedFound) }
     }
 
-    private static func remember(_ name: String, in names: inout [String]) {
+    private static func appendUniqueName(_ name: String, to names: inout [String]) {
         if names.count < self.namesMax, !names.contains(name) { names.append(name) }
     }
 
-    private func check(_ tables: [String], isSelectedFound: Bool) throws(ClusterError) {
-        let names = JSONLayout.listed(tables)
+    private func checkTableSelection(_ tables: [String], isSelectedFound: Bool) throws(ClusterError) {
+        let names = JSONLayout.formatNameList(tables)
         if let wanted = self.layout.table, !isSelectedFound {
             throw ClusterError(
-                "\(self.input.name) has no items of the table \(JSONLayout.listed([wanted]))",
+                "\(self.input.name) has no items of the table \(JSONLayout.formatNameList([wanted]))",
                 hint: tables.isEmpty ? "It names no table: omit --from." : "It has \(names)."
             )
         } else if self.layout.table == nil, tables.count > 1 {
@@ -133,10 +133,10 @@ final class JSONSource: ImportSource {
     }
 
     /// Parses and unwraps a record; invalid JSON is an error unless the file has one record a line.
-    private static func record(
+    private static func parseRecord(
         _ text: JSONScanner.Fragment,
-        _ scanner: JSONScanner,
-        _ layout: JSONLayout,
+        scanner: JSONScanner,
+        layout: JSONLayout,
         isTyped: Bool?
     ) throws(ClusterError) -> JSONRecord {
         guard text.values <= JSONScanner.valuesMax else {
@@ -148,7 +148,7 @@ final class JSONSource: ImportSource {
             return layout.isVerbatim
                 ? JSONRecord(item: .success(value)) : JSONRecord(value, isTyped: isTyped)
         } catch {
-            let located = scanner.located(error, in: text)
+            let located = scanner.errorWithFilePosition(error, in: text)
             guard layout.isLines else { throw ClusterError(located) }
             let cause = located.message.drop { $0 != ":" }
             let reason = error.reason == .badUTF8 ? "not UTF-8; set --encoding" : "not JSON"
@@ -157,29 +157,29 @@ final class JSONSource: ImportSource {
         }
     }
 
-    private func cells(
+    private func parseCells(
         _ text: JSONScanner.Fragment,
-        _ scanner: JSONScanner
+        scanner: JSONScanner
     ) throws(ClusterError) -> (cells: Result<Row.Cells, RowRejection>, table: String?) {
         let isTyped = self.format == .dynamoDBJSON
         // The line of an export needs no tree.
         let start = #"{"Item":"#.utf8
         if isTyped, !self.layout.isVerbatim, text.values <= JSONScanner.valuesMax,
             text.bytes.starts(with: start), text.bytes.last == UInt8(ascii: "}"),
-            let item = try? ItemJSON.read(Array(text.bytes.dropFirst(start.count).dropLast()))
+            let item = try? ItemJSON.parseItem(Array(text.bytes.dropFirst(start.count).dropLast()))
         {
-            return (.success(Self.cells(of: item)), nil)
+            return (.success(Self.makeCells(from: item)), nil)
         }
-        let record = try Self.record(text, scanner, self.layout, isTyped: isTyped)
-        for name in record.ignored { Self.remember(name, in: &self.ignoredMembers) }
-        let cells = Result { () throws(RowRejection) in try self.cells(of: record.item.get()) }
+        let record = try Self.parseRecord(text, scanner: scanner, layout: self.layout, isTyped: isTyped)
+        for name in record.ignored { Self.appendUniqueName(name, to: &self.ignoredMembers) }
+        let cells = Result { () throws(RowRejection) in try self.makeCells(from: record.item.get()) }
         return (cells, record.table)
     }
 
-    private func cells(of item: JSONValue) throws(RowRejection) -> Row.Cells {
+    private func makeCells(from item: JSONValue) throws(RowRejection) -> Row.Cells {
         guard self.format == .json else {
             do throws(ServiceError) {
-                return Self.cells(of: try ItemJSON.read(item.serialized()))
+                return Self.makeCells(from: try ItemJSON.parseItem(item.serialized()))
             } catch { throw RowRejection("not an item in DynamoDB JSON", found: error.message) }
         }
         guard let members = item.members else { throw RowRejection("not an object") }
@@ -194,7 +194,7 @@ final class JSONSource: ImportSource {
         }
     }
 
-    private static func cells(of item: Item) -> Row.Cells {
+    private static func makeCells(from item: Item) -> Row.Cells {
         item.unpacked().entries.map { (String(utf8: $0.name), $0.value) }
     }
 }

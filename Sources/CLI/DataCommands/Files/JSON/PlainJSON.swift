@@ -9,7 +9,7 @@ extension AttributeValue {
         case .null: self = .null
         case .bool(let value): self = .bool(value)
         case .string(let text): self = .string(Array(text.utf8))
-        case .number(let text): self = try .number(written: Array(text.utf8))
+        case .number(let text): self = try .parseNumber(Array(text.utf8))
         case .array(let elements): self = .list(try elements.map(AttributeValue.init(plain:)))
         case .object(let members):
             let entries = try members.map { member throws(RowRejection) in
@@ -20,7 +20,7 @@ extension AttributeValue {
         }
     }
 
-    static func number(written text: [UInt8]) throws(RowRejection) -> AttributeValue {
+    static func parseNumber(_ text: [UInt8]) throws(RowRejection) -> AttributeValue {
         do throws(NumberError) { return .number(try DecimalNumber(text: text)) } catch {
             let reason =
                 error == .malformed ? "not a number" : "a number that DynamoDB cannot store"

@@ -35,39 +35,39 @@ struct DumpColumn {
     init(name: String) { self.name = name }
 
     /// Reads the definition that follows a column's name; `domains` holds user-defined types.
-    init(name: String, definition: SQLCursor, domains: [String: DumpColumn]) {
+    init(name: String, definition: SQLTokenCursor, domains: [String: DumpColumn]) {
         self.name = name
-        self.readType(Self.upToClause(definition), domains: domains)
-        if definition.after("JSON_VALID") != nil { self.type = .json }  // MariaDB's JSON
+        self.readType(Self.tokensBeforeNextClause(definition), domains: domains)
+        if definition.tokensAfter("JSON_VALID") != nil { self.type = .json }  // MariaDB's JSON
         let clauses = definition.outermost
-        self.isRequired = clauses.after("NOT", "NULL") != nil
+        self.isRequired = clauses.tokensAfter("NOT", "NULL") != nil
         if self.typeName.contains("SERIAL") && self.type == .number
-            || clauses.after("AUTO_INCREMENT") != nil || clauses.after("AS", "IDENTITY") != nil
+            || clauses.tokensAfter("AUTO_INCREMENT") != nil || clauses.tokensAfter("AS", "IDENTITY") != nil
         {
-            self.defaultValue = .counter(start: definition.after("START", "WITH")?.integer ?? 1)
-        } else if clauses.after("AS") != nil {
+            self.defaultValue = .counter(start: definition.tokensAfter("START", "WITH")?.integer ?? 1)
+        } else if clauses.tokensAfter("AS") != nil {
             self.defaultValue = .computed
-        } else if let value = clauses.after("DEFAULT"), clauses.after("SET", "DEFAULT") == nil {
-            let literal = value.rest.first?.keyword == "NULL" ? nil : Self.upToClause(value)
+        } else if let value = clauses.tokensAfter("DEFAULT"), clauses.tokensAfter("SET", "DEFAULT") == nil {
+            let literal = value.rest.first?.keyword == "NULL" ? nil : Self.tokensBeforeNextClause(value)
             self.defaultValue = literal.map { $0.literal.map(Default.literal) ?? .computed }
         }
     }
 
-    private static func upToClause(_ cursor: SQLCursor) -> SQLCursor {
+    private static func tokensBeforeNextClause(_ cursor: SQLTokenCursor) -> SQLTokenCursor {
         let tokens = cursor.rest.prefix { !self.clauses.contains($0.keyword) }
-        return SQLCursor(rest: tokens, format: cursor.format)
+        return SQLTokenCursor(rest: tokens, format: cursor.format)
     }
 
-    private mutating func readType(_ declaration: SQLCursor, domains: [String: DumpColumn]) {
+    private mutating func readType(_ declaration: SQLTokenCursor, domains: [String: DumpColumn]) {
         var cursor = declaration
-        guard let qualified = cursor.tableName() else { return }
+        guard let qualified = cursor.readTableName() else { return }
         let isCatalog = qualified.hasPrefix("pg_catalog.")
         self.typeName = qualified.dropFirst(isCatalog ? "pg_catalog.".count : 0).uppercased()
         let length = cursor.rest.first == .sign("(") ? cursor.integer : nil
         self.type = ColumnType(declared: self.typeName) ?? .string
         switch self.typeName {
         // An array stays as PostgreSQL writes it.
-        case _ where cursor.rest.contains(.sign("[")) || cursor.after("ARRAY") != nil:
+        case _ where cursor.rest.contains(.sign("[")) || cursor.tokensAfter("ARRAY") != nil:
             self.type = .string
         case "TINYINT" where length == 1: self.type = .boolean
         case "BIT" where cursor.rest.first?.keyword != "VARYING":
@@ -85,7 +85,7 @@ struct DumpColumn {
     /// Converts a literal to the value of a cell; returns nil for NULL.
     ///
     /// Numbers stay text, so that the mapping receives every digit.
-    func value(
+    func attributeValue(
         of literal: SQLToken,
         format: FileFormat,
         codePage: TextEncoding?
@@ -100,18 +100,18 @@ struct DumpColumn {
             let isNumber = self.type == .number || self.type == .boolean
             return isNumber
                 ? .string(Array(String(number).utf8))
-                : .binary(Self.bytes(of: number, bits: self.bits ?? digits.count))
+                : .binary(Self.bigEndianBytes(of: number, bits: self.bits ?? digits.count))
         case .number(let digits) where self.type == .binary:
             guard let bits = self.bits else { return .binary(digits) }
             guard let number = UInt64(String(utf8: digits)) else {
                 throw RowRejection("not a bit value", found: String(utf8: digits.prefix(60)))
             }
-            return .binary(Self.bytes(of: number, bits: bits))
+            return .binary(Self.bigEndianBytes(of: number, bits: bits))
         case .number(let text), .bits(let text): return .string(text)
         case .text(let text) where self.type == .binary:
             guard format == .postgres else { return .binary(text) }
-            let hex = text.starts(with: "\\x".utf8) ? SQLEscapes.hex(text.dropFirst(2)) : nil
-            return .binary(hex ?? SQLEscapes.unescaped(text[...], .postgres))
+            let hex = text.starts(with: "\\x".utf8) ? SQLEscapes.decodeHex(text.dropFirst(2)) : nil
+            return .binary(hex ?? SQLEscapes.unescape(text[...], format: .postgres))
         case .text(let text): return .string(codePage?.decoded(text) ?? text)
         case .bytes(let bytes): return self.type == .json ? .string(bytes) : .binary(bytes)
         default: return nil
@@ -119,7 +119,7 @@ struct DumpColumn {
     }
 
     /// Returns a number in big-endian order, with at least as many bytes as `bits` need.
-    private static func bytes(of number: UInt64, bits: Int) -> [UInt8] {
+    private static func bigEndianBytes(of number: UInt64, bits: Int) -> [UInt8] {
         let width = max(min(bits, 64), 64 - number.leadingZeroBitCount)
         return (0..<(width + 7) / 8).reversed().map {
             UInt8(truncatingIfNeeded: number >> ($0 * 8))
@@ -127,7 +127,7 @@ struct DumpColumn {
     }
 }
 
-extension SQLCursor {
+extension SQLTokenCursor {
     /// The integer that is next, or that follows one sign such as `=` or `(`.
     var integer: Int? {
         for case .number(let digits) in self.rest.prefix(2) {

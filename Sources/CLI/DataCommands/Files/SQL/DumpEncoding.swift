@@ -26,9 +26,9 @@ extension TextEncoding {
 
 extension SQLLexer {
     var invalidName: ClusterError {
-        self.failure(
+        self.makeError(
             "a name is not valid UTF-8",
-            hint: TextEncoding.hint(for: self.stream.name, hasOption: true)
+            hint: TextEncoding.conversionHint(for: self.stream.name, hasOption: true)
         )
     }
 }

@@ -24,21 +24,21 @@ struct DumpSchema {
     init(format: FileFormat) { self.format = format }
 
     /// Returns the form in which names are compared; the cursor has folded PostgreSQL's.
-    private func folded(_ name: String) -> String {
+    private func normalizeName(_ name: String) -> String {
         self.format == .postgres ? name : name.lowercased()
     }
 
-    func index(of table: String) -> Int? { self.indexes[table] ?? self.indexes[self.folded(table)] }
+    func index(ofTable table: String) -> Int? { self.indexes[table] ?? self.indexes[self.normalizeName(table)] }
 
-    func position(of column: String, in table: Int) -> Int? {
-        self.tables[table].positions[self.folded(column)]
+    func position(ofColumn column: String, in table: Int) -> Int? {
+        self.tables[table].positions[self.normalizeName(column)]
     }
 
     /// Returns the columns that a statement's rows have, and the omitted ones that have defaults.
     func columns(of insert: SQLInsert, in table: Int) -> (given: [DumpColumn], rest: [DumpColumn]) {
         let all = self.tables[table].columns
         guard let names = insert.columns else { return (all, []) }
-        let positions = names.map { self.position(of: $0, in: table) }
+        let positions = names.map { self.position(ofColumn: $0, in: table) }
         let given = Set(positions)
         return (
             zip(names, positions).map { name, at in at.map { all[$0] } ?? DumpColumn(name: name) },
@@ -49,36 +49,36 @@ struct DumpSchema {
     }
 
     mutating func setType(_ type: ColumnType, of column: String, in table: Int) {
-        guard let position = self.position(of: column, in: table) else { return }
+        guard let position = self.position(ofColumn: column, in: table) else { return }
         self.tables[table].columns[position].type = type
     }
 
     /// Returns one relation for each table that is not a partition, and each table's relation.
-    mutating func relations() -> (all: [Relation], ofTable: [Int]) {
+    mutating func makeRelations() -> (all: [Relation], ofTable: [Int]) {
         var (all, relationIndexes) = ([Relation](), [Int: Int]())
         for (index, table) in self.tables.enumerated() where table.parent == nil {
-            func declared(_ name: String) -> String {
-                self.position(of: name, in: index).map { table.columns[$0].name } ?? name
+            func declaredColumnName(_ name: String) -> String {
+                self.position(ofColumn: name, in: index).map { table.columns[$0].name } ?? name
             }
             var relation = Relation(name: table.name)
             relation.columns = table.columns.map {
                 .init(name: $0.name, type: $0.type, isRequired: $0.isRequired)
             }
-            relation.key = table.key.map(declared)
+            relation.key = table.key.map(declaredColumnName)
             relation.references = table.references.map { reference in
                 var reference = reference
-                reference.columns = reference.columns.map(declared)
+                reference.columns = reference.columns.map(declaredColumnName)
                 return reference
             }
             relationIndexes[index] = all.count
             all.append(relation)
         }
-        let roots = self.tables.indices.map { self.root(of: $0) }
+        let roots = self.tables.indices.map { self.rootPartitionedTable(of: $0) }
         return (all, roots.compactMap { relationIndexes[$0] })
     }
 
     /// Finds the top of a partition hierarchy, and shortens the path to it.
-    private mutating func root(of table: Int) -> Int {
+    private mutating func rootPartitionedTable(of table: Int) -> Int {
         var path = [table]
         while let parent = self.tables[path[path.count - 1]].parent { path.append(parent) }
         let root = path.removeLast()
@@ -89,29 +89,29 @@ struct DumpSchema {
     /// Adds a table for which the dump has only rows.
     mutating func addUndeclaredTable(_ table: String, columns: [String]) throws(RowRejection) -> Int {
         let index = self.addTable(table)
-        try self.add(columns.map { DumpColumn(name: $0) }, to: index)
+        try self.addColumns(columns.map { DumpColumn(name: $0) }, to: index)
         return index
     }
 
     /// Applies a statement that defines a table or a type, and ignores any other.
-    mutating func apply(_ statement: SQLCursor) throws(RowRejection) {
+    mutating func applyDDL(_ statement: SQLTokenCursor) throws(RowRejection) {
         var cursor = statement
         if cursor.consume("CREATE") {
             cursor.consume("OR", "REPLACE")
             cursor.consume("UNLOGGED")
             if cursor.consume("TABLE") {
-                try self.create(cursor)
-            } else if cursor.consume("DOMAIN"), let name = cursor.tableName() {
+                try self.applyCreateTable(cursor)
+            } else if cursor.consume("DOMAIN"), let name = cursor.readTableName() {
                 cursor.consume("AS")
                 self.domains[name] = DumpColumn(name: "", definition: cursor, domains: self.domains)
             }
         } else if cursor.consume("ALTER", "TABLE") {
             cursor.consume("IF", "EXISTS")
             cursor.consume("ONLY")
-            guard let index = cursor.tableName().flatMap(self.index) else { return }
+            guard let index = cursor.readTableName().flatMap(self.index) else { return }
             if cursor.consume("ATTACH", "PARTITION") {
-                guard let part = cursor.tableName().flatMap(self.index) else { return }
-                if self.tables[part].parent == nil, self.root(of: index) != part {
+                guard let part = cursor.readTableName().flatMap(self.index) else { return }
+                if self.tables[part].parent == nil, self.rootPartitionedTable(of: index) != part {
                     self.tables[part].parent = index
                 }
             }
@@ -127,10 +127,10 @@ struct DumpSchema {
     }
 
     /// Notes a default that a column gets later, so that a row which omits the column is reported.
-    private mutating func alter(column clause: SQLCursor, in table: Int) {
+    private mutating func alter(column clause: SQLTokenCursor, in table: Int) {
         var cursor = clause
         cursor.consume("COLUMN")
-        guard let position = cursor.name().flatMap({ self.position(of: $0, in: table) }),
+        guard let position = cursor.readIdentifier().flatMap({ self.position(ofColumn: $0, in: table) }),
             cursor.consume("SET", "DEFAULT") || cursor.consume("ADD", "GENERATED"),
             self.tables[table].columns[position].defaultValue == nil
         else { return }
@@ -140,46 +140,46 @@ struct DumpSchema {
     private mutating func addTable(_ name: String) -> Int {
         let index = self.tables.count
         self.indexes[name] = index
-        if self.indexes[self.folded(name)] == nil { self.indexes[self.folded(name)] = index }
+        if self.indexes[self.normalizeName(name)] == nil { self.indexes[self.normalizeName(name)] = index }
         self.tables.append(Table(name: name))
         return index
     }
 
-    private mutating func create(_ statement: SQLCursor) throws(RowRejection) {
+    private mutating func applyCreateTable(_ statement: SQLTokenCursor) throws(RowRejection) {
         var cursor = statement
         cursor.consume("IF", "NOT", "EXISTS")
-        guard let name = cursor.tableName() else { return }
+        guard let name = cursor.readTableName() else { return }
         guard self.indexes[name].map({ self.tables[$0].name }) != name else {
             throw RowRejection("duplicate table \(name); dump one database at a time")
         }
         if cursor.consume("PARTITION", "OF") {
-            guard let parent = cursor.tableName().flatMap(self.index) else { return }
+            guard let parent = cursor.readTableName().flatMap(self.index) else { return }
             let index = self.addTable(name)
             self.tables[index].parent = parent
-            return try self.add(self.tables[parent].columns, to: index)
+            return try self.addColumns(self.tables[parent].columns, to: index)
         }
-        guard let parts = cursor.list() else { return }
+        guard let parts = cursor.readParenthesizedList() else { return }
         let index = self.addTable(name)
         // Inherited columns come first, even those that the table declares again.
-        for var parent in (cursor.consume("INHERITS") ? cursor.list() : nil) ?? [] {
-            guard let other = parent.tableName().flatMap(self.index) else { continue }
-            try self.add(self.tables[other].columns, to: index)
+        for var parent in (cursor.consume("INHERITS") ? cursor.readParenthesizedList() : nil) ?? [] {
+            guard let other = parent.readTableName().flatMap(self.index) else { continue }
+            try self.addColumns(self.tables[other].columns, to: index)
         }
         for part in parts { try self.add(definition: part, to: index) }
-        guard let start = cursor.after("AUTO_INCREMENT")?.integer else { return }
+        guard let start = cursor.tokensAfter("AUTO_INCREMENT")?.integer else { return }
         for (position, column) in self.tables[index].columns.enumerated()
         where column.defaultValue == .counter(start: 1) {
             self.tables[index].columns[position].defaultValue = .counter(start: start)
         }
     }
 
-    private mutating func add(_ columns: [DumpColumn], to table: Int) throws(RowRejection) {
+    private mutating func addColumns(_ columns: [DumpColumn], to table: Int) throws(RowRejection) {
         for column in columns {
-            if let position = self.position(of: column.name, in: table) {
+            if let position = self.position(ofColumn: column.name, in: table) {
                 self.tables[table].columns[position] = column
             } else {
                 let position = self.tables[table].columns.count
-                self.tables[table].positions[self.folded(column.name)] = position
+                self.tables[table].positions[self.normalizeName(column.name)] = position
                 self.tables[table].columns.append(column)
             }
         }
@@ -190,32 +190,32 @@ struct DumpSchema {
     }
 
     /// Adds a column or a constraint.
-    private mutating func add(definition: SQLCursor, to table: Int) throws(RowRejection) {
+    private mutating func add(definition: SQLTokenCursor, to table: Int) throws(RowRejection) {
         var cursor = definition
         if cursor.consume("CONSTRAINT"),
             !["PRIMARY", "FOREIGN", "UNIQUE", "CHECK"].contains(cursor.rest.first?.keyword)
         {
-            _ = cursor.name()
+            _ = cursor.readIdentifier()
         }
         if cursor.consume("PRIMARY", "KEY") {
             cursor.rest = cursor.rest.drop { $0 != .sign("(") }
-            self.tables[table].key = cursor.names() ?? []
+            self.tables[table].key = cursor.readIdentifierList() ?? []
         } else if cursor.consume("FOREIGN", "KEY") {
             cursor.rest = cursor.rest.drop { $0 != .sign("(") }
-            if let columns = cursor.names() { self.addReference(columns: columns, definition: cursor, in: table) }
+            if let columns = cursor.readIdentifierList() { self.addForeignKey(columns: columns, definition: cursor, in: table) }
         } else if cursor.consume("LIKE") {
-            guard let other = cursor.tableName().flatMap(self.index) else { return }
-            try self.add(self.tables[other].columns, to: table)
-        } else if !Self.isOtherConstraint(cursor), let name = cursor.name() {
+            guard let other = cursor.readTableName().flatMap(self.index) else { return }
+            try self.addColumns(self.tables[other].columns, to: table)
+        } else if !Self.isIndexOrConstraint(cursor), let name = cursor.readIdentifier() {
             let column = DumpColumn(name: name, definition: cursor, domains: self.domains)
-            try self.add([column], to: table)
-            if cursor.after("PRIMARY", "KEY") != nil { self.tables[table].key = [name] }
-            self.addReference(columns: [name], definition: cursor, in: table)
+            try self.addColumns([column], to: table)
+            if cursor.tokensAfter("PRIMARY", "KEY") != nil { self.tables[table].key = [name] }
+            self.addForeignKey(columns: [name], definition: cursor, in: table)
         }
     }
 
     /// Distinguishes constraints and indexes from columns whose names are unreserved keywords.
-    private static func isOtherConstraint(_ cursor: SQLCursor) -> Bool {
+    private static func isIndexOrConstraint(_ cursor: SQLTokenCursor) -> Bool {
         let second = cursor.rest.dropFirst().first
         switch cursor.rest.first?.keyword {
         case "UNIQUE", "CHECK", "NOT": return true
@@ -230,20 +230,20 @@ struct DumpSchema {
             guard cursor.format != .postgres, list.rest.popFirst() == .sign("(") else {
                 return false
             }
-            return list.rest.first == .sign("(") || list.name() != nil
+            return list.rest.first == .sign("(") || list.readIdentifier() != nil
         default: return false
         }
     }
 
-    private mutating func addReference(columns: [String], definition: SQLCursor, in table: Int) {
-        guard var cursor = definition.after("REFERENCES"), let other = cursor.tableName() else {
+    private mutating func addForeignKey(columns: [String], definition: SQLTokenCursor, in table: Int) {
+        guard var cursor = definition.tokensAfter("REFERENCES"), let other = cursor.readTableName() else {
             return
         }
         self.tables[table].references.append(
             Relation.ForeignKey(
                 columns: columns,
                 relation: other,
-                targets: cursor.names() ?? [],
+                targets: cursor.readIdentifierList() ?? [],
                 isCascading: cursor.skipPast("DELETE", "CASCADE")
             )
         )

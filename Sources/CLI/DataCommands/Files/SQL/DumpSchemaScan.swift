@@ -18,16 +18,16 @@ struct DumpSchemaScan {
     init(_ lexer: SQLLexer, format: FileFormat, stopsAtInvalidText: Bool) throws(ClusterError) {
         (self.lexer, self.format, self.schema) = (lexer, format, DumpSchema(format: format))
         var changes = 0
-        while let statement = try self.lexer.next() {
+        while let statement = try self.lexer.nextStatement() {
             if statement.hasNonASCII { self.hasNonASCII = true }
-            let cursor = SQLCursor(rest: statement.tokens[...], format: format)
+            let cursor = SQLTokenCursor(rest: statement.tokens[...], format: format)
             if statement.hasInvalidName {
                 self.invalidText = (statement.line, self.declaredEncoding)
                 guard stopsAtInvalidText, self.declaredEncoding != nil else {
                     throw self.lexer.invalidName
                 }
             } else if statement.hidesInsert {
-                throw self.failure(
+                throw self.makeError(
                     "an INSERT begins inside this statement",
                     hint: "Check for a missing semicolon or a stray character."
                 )
@@ -36,8 +36,8 @@ struct DumpSchemaScan {
             } else if statement.starts(with: "UPDATE") || statement.starts(with: "DELETE") {
                 changes += 1
             } else {
-                do throws(RowRejection) { try self.schema.apply(cursor) } catch {
-                    throw self.failure(error.reason)
+                do throws(RowRejection) { try self.schema.applyDDL(cursor) } catch {
+                    throw self.makeError(error.reason)
                 }
                 if let kind = statement.unsupportedChange {
                     self.warn("\(kind) is ignored", line: statement.line)
@@ -56,8 +56,8 @@ struct DumpSchemaScan {
         self.lexer.declaredEncoding.flatMap { TextEncoding.isDefault(declared: $0) ? nil : $0 }
     }
 
-    private func failure(_ message: String, hint: String = "") -> ClusterError {
-        self.lexer.failure(Escape.terminal(message, max: 300), hint: hint)
+    private func makeError(_ message: String, hint: String = "") -> ClusterError {
+        self.lexer.makeError(Escape.terminal(message, max: 300), hint: hint)
     }
 
     /// Adds a warning once, for at most 100 different texts.
@@ -66,16 +66,16 @@ struct DumpSchemaScan {
         self.warnings.append("line \(line): \(text)")
     }
 
-    private mutating func table(of insert: SQLInsert) throws(ClusterError) -> Int {
-        if let table = self.schema.index(of: insert.table) { return table }
+    private mutating func findOrAddTable(for insert: SQLInsert) throws(ClusterError) -> Int {
+        if let table = self.schema.index(ofTable: insert.table) { return table }
         guard let columns = insert.columns else {
-            throw self.failure(
+            throw self.makeError(
                 "found rows of \(insert.table), but no column definitions",
                 hint: "Dump the schema too."
             )
         }
         do { return try self.schema.addUndeclaredTable(insert.table, columns: columns) } catch {
-            throw self.failure(error.reason)
+            throw self.makeError(error.reason)
         }
     }
 
@@ -83,15 +83,15 @@ struct DumpSchemaScan {
         of insert: SQLInsert,
         in statement: SQLLexer.Statement
     ) throws(ClusterError) {
-        let table = try self.table(of: insert)
+        let table = try self.findOrAddTable(for: insert)
         let (columns, omitted) = self.schema.columns(of: insert, in: table)
-        for column in omitted { self.check(.word("DEFAULT"), column: column, table: table, line: statement.line) }
+        for column in omitted { self.checkLiteral(.word("DEFAULT"), column: column, table: table, line: statement.line) }
         if insert.isCopy {
             let lexer = self.lexer
-            _ = try lexer.copyData { number, line in
+            _ = try lexer.forEachCopyLine { number, line in
                 if line.contains(where: { $0 >= 0x80 }) {
                     self.hasNonASCII = true
-                    self.check(text: line, line: number)
+                    self.checkUTF8(line, line: number)
                 }
                 return true
             }
@@ -100,17 +100,17 @@ struct DumpSchemaScan {
         while let values = insert.nextRow() {
             for (column, value) in zip(columns, values) {
                 guard let literal = value.literal else { continue }
-                self.check(literal, column: column, table: table, line: statement.line)
+                self.checkLiteral(literal, column: column, table: table, line: statement.line)
             }
         }
     }
 
-    private mutating func check(text: [UInt8], line: Int) {
+    private mutating func checkUTF8(_ text: [UInt8], line: Int) {
         guard self.invalidText == nil, !text.isUTF8 else { return }
         self.invalidText = (line, self.declaredEncoding)
     }
 
-    private mutating func check(_ literal: SQLToken, column: DumpColumn, table: Int, line: Int)
+    private mutating func checkLiteral(_ literal: SQLToken, column: DumpColumn, table: Int, line: Int)
     {
         var name: String { "\(self.schema.tables[table].name).\(column.name)" }
         switch literal {
@@ -120,10 +120,10 @@ struct DumpSchemaScan {
                 self.warn("\(name) is omitted: its value is an expression", line: line)
             case .counter: self.warn("\(name) is numbered where a row omits it", line: line)
             case .literal(.word), nil: break
-            case .literal(let value): self.check(value, column: column, table: table, line: line)
+            case .literal(let value): self.checkLiteral(value, column: column, table: table, line: line)
             }
         case .number(let text), .text(let text):
-            if column.type != .binary { self.check(text: text, line: line) }
+            if column.type != .binary { self.checkUTF8(text, line: line) }
             // MySQL's booleans are integers from -128 to 127.
             guard column.type == .boolean, column.bits == nil, self.format != .postgres,
                 let number = Int(String(utf8: text)), number != 0, number != 1
@@ -136,8 +136,8 @@ struct DumpSchemaScan {
 }
 
 extension SQLLexer {
-    /// Passes each line that follows `COPY … FROM stdin` to `checkRows`, until that returns false.
-    func copyData(_ take: (Int, [UInt8]) throws(ClusterError) -> Bool) throws(ClusterError) -> Bool
+    /// Passes each line that follows `COPY … FROM stdin` to the closure, until that returns false.
+    func forEachCopyLine(_ take: (Int, [UInt8]) throws(ClusterError) -> Bool) throws(ClusterError) -> Bool
     {
         _ = try self.stream.restOfLine()
         while true {
@@ -162,25 +162,25 @@ extension SQLLexer.Statement {
         guard self.starts(with: "CREATE", "TABLE") || !self.starts(with: "CREATE"),
             !self.starts(with: "WITH")
         else { return false }
-        return SQLCursor(rest: self.tokens.dropFirst(), format: .sql).after("INSERT", "INTO") != nil
+        return SQLTokenCursor(rest: self.tokens.dropFirst(), format: .sql).tokensAfter("INSERT", "INTO") != nil
     }
 
     /// The kind of a statement that changes rows or columns in a way that parsing cannot follow.
     var unsupportedChange: String? {
-        let cursor = SQLCursor(rest: self.tokens[...], format: .sql).outermost
+        let cursor = SQLTokenCursor(rest: self.tokens[...], format: .sql).outermost
         switch self.tokens.first?.keyword {
         case "COPY": return "COPY with a file"
         case "CREATE" where self.starts(with: "CREATE", "TABLE"):
-            return cursor.after("SELECT") == nil ? nil : "CREATE TABLE … SELECT"
+            return cursor.tokensAfter("SELECT") == nil ? nil : "CREATE TABLE … SELECT"
         case "ALTER" where self.starts(with: "ALTER", "TABLE"):
-            if cursor.after("DROP", "COLUMN") != nil { return "ALTER TABLE … DROP COLUMN" }
+            if cursor.tokensAfter("DROP", "COLUMN") != nil { return "ALTER TABLE … DROP COLUMN" }
             // pg_dump gives sequences to their columns this way, and then names every value.
-            if let value = cursor.after("SET", "DEFAULT"), value.rest.first?.keyword != "NEXTVAL",
-                cursor.after("REFERENCES") == nil
+            if let value = cursor.tokensAfter("SET", "DEFAULT"), value.rest.first?.keyword != "NEXTVAL",
+                cursor.tokensAfter("REFERENCES") == nil
             {
                 return "ALTER TABLE … SET DEFAULT"
             }
-            return cursor.after("RENAME") == nil ? nil : "ALTER TABLE … RENAME"
+            return cursor.tokensAfter("RENAME") == nil ? nil : "ALTER TABLE … RENAME"
         case let verb? where !Self.knownVerbs.contains(verb):
             return verb.isEmpty ? "an unknown statement" : Escape.terminal(verb, max: 30)
         default: return nil

@@ -14,7 +14,7 @@ final class DumpSource: ImportSource {
     private var codePage: TextEncoding?
     private var schema: DumpSchema
     private var relationOfTable: [Int] = []
-    /// The next number of each counter column, by relation, during one ``read(_:)``.
+    /// The next number of each counter column, by relation, during one pass over the rows.
     private var counters: [[String: Int]] = []
 
     init(_ input: ImportInput, format: FileFormat) throws(ClusterError) {
@@ -23,11 +23,11 @@ final class DumpSource: ImportSource {
         if case .codePage = input.encoding, !Self.hasByteOrderMark(input) {
             self.setEncoding(input.encoding)
         }
-        var survey = try DumpSchemaScan(self.lexer(), format: format, stopsAtInvalidText: isDetected)
+        var survey = try DumpSchemaScan(self.makeLexer(), format: format, stopsAtInvalidText: isDetected)
         if isDetected, let line = survey.invalidText?.line, let name = survey.invalidText?.declared
         {
             guard let encoding = TextEncoding(declared: name, format: format) else {
-                throw survey.lexer.stream.failure(
+                throw survey.lexer.stream.makeError(
                     "the dump declares the unsupported encoding \(Escape.terminal(name))",
                     line: line,
                     hint: "Dump it as UTF-8, or convert it: "
@@ -35,7 +35,7 @@ final class DumpSource: ImportSource {
                 )
             }
             self.setEncoding(encoding)
-            survey = try DumpSchemaScan(self.lexer(), format: format, stopsAtInvalidText: false)
+            survey = try DumpSchemaScan(self.makeLexer(), format: format, stopsAtInvalidText: false)
         } else if let line = survey.invalidText?.line, self.codePage == nil {
             self.warnings = ["line \(line): not UTF-8; name the encoding with --encoding"]
         } else if isDetected, survey.hasNonASCII, let name = survey.declaredEncoding {
@@ -43,7 +43,7 @@ final class DumpSource: ImportSource {
         }
         self.warnings += survey.warnings
         self.schema = survey.schema
-        (self.relations, self.relationOfTable) = self.schema.relations()
+        (self.relations, self.relationOfTable) = self.schema.makeRelations()
     }
 
     private static func hasByteOrderMark(_ input: ImportInput) -> Bool {
@@ -56,16 +56,16 @@ final class DumpSource: ImportSource {
         self.codePage = self.format == .mysql ? encoding : nil
     }
 
-    private func lexer() -> SQLLexer {
+    private func makeLexer() -> SQLLexer {
         SQLLexer(self.input, format: self.format, codePage: self.codePage)
     }
 
-    func read(_ take: (Row) throws(ClusterError) -> Bool) throws(ClusterError) {
-        var lexer = self.lexer()
+    func forEachRow(_ take: (Row) throws(ClusterError) -> Bool) throws(ClusterError) {
+        var lexer = self.makeLexer()
         self.counters = self.relations.map { _ in [:] }
-        while let statement = try lexer.next() {
-            let cursor = SQLCursor(rest: statement.tokens[...], format: self.format)
-            guard var insert = SQLInsert(cursor), let table = self.schema.index(of: insert.table)
+        while let statement = try lexer.nextStatement() {
+            let cursor = SQLTokenCursor(rest: statement.tokens[...], format: self.format)
+            guard var insert = SQLInsert(cursor), let table = self.schema.index(ofTable: insert.table)
             else { continue }
             let relation = self.relationOfTable[table]
             let (given, omitted) = self.schema.columns(of: insert, in: table)
@@ -82,16 +82,16 @@ final class DumpSource: ImportSource {
                         let reason = "the numbers of values and columns differ"
                         throw RowRejection(reason, found: "\(values.count)")
                     }
-                    return try self.cells(values + defaults, columns, relation: relation)
+                    return try self.makeCells(from: values + defaults, columns: columns, relation: relation)
                 }
                 return try take(Row(relation: relation, line: line, cells: cells))
             }
             if insert.isCopy {
                 let isPlain = insert.isSupported
-                let continues = try lexer.copyData { (number, line) throws(ClusterError) in
+                let continues = try lexer.forEachCopyLine { (number, line) throws(ClusterError) in
                     try emitRow(number) { () throws(RowRejection) in
                         guard isPlain else { throw RowRejection("COPY with options is not supported") }
-                        return Self.literals(ofLine: line)
+                        return Self.parseCopyLine(line)
                     }
                 }
                 guard continues else { return }
@@ -103,27 +103,27 @@ final class DumpSource: ImportSource {
             }
             while let values = insert.nextRow() {
                 let continues = try emitRow(statement.line) { () throws(RowRejection) in
-                    try values.map(Self.literal)
+                    try values.map(Self.requireLiteral)
                 }
                 guard continues else { return }
             }
         }
     }
 
-    private static func literals(ofLine line: [UInt8]) -> [SQLToken] {
+    private static func parseCopyLine(_ line: [UInt8]) -> [SQLToken] {
         line.split(separator: 0x09, omittingEmptySubsequences: false).map {
-            $0.elementsEqual("\\N".utf8) ? .word("NULL") : .text(SQLEscapes.unescaped($0, .postgres))
+            $0.elementsEqual("\\N".utf8) ? .word("NULL") : .text(SQLEscapes.unescape($0, format: .postgres))
         }
     }
 
-    private static func literal(_ cursor: SQLCursor) throws(RowRejection) -> SQLToken {
+    private static func requireLiteral(_ cursor: SQLTokenCursor) throws(RowRejection) -> SQLToken {
         if let literal = cursor.literal { return literal }
         throw RowRejection("a value is an expression", found: cursor.rest.first?.keyword ?? "")
     }
 
-    private func cells(
-        _ literals: [SQLToken],
-        _ columns: [DumpColumn],
+    private func makeCells(
+        from literals: [SQLToken],
+        columns: [DumpColumn],
         relation: Int
     ) throws(RowRejection) -> Row.Cells {
         var cells: Row.Cells = []
@@ -146,7 +146,7 @@ final class DumpSource: ImportSource {
                 }
             default: break
             }
-            let value = try column.value(of: literal, format: self.format, codePage: self.codePage)
+            let value = try column.attributeValue(of: literal, format: self.format, codePage: self.codePage)
             if let value { cells.append((column.name, value)) }
         }
         return cells

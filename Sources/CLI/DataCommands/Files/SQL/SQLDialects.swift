@@ -10,7 +10,7 @@ struct SQLDialects: OptionSet {
     let rawValue: UInt8
 
     /// Keeps only the given dialects; earlier evidence wins a contradiction.
-    mutating func narrow(to others: SQLDialects) {
+    mutating func narrowCandidates(to others: SQLDialects) {
         if !self.isDisjoint(with: others) { self.formIntersection(others) }
     }
 
@@ -24,29 +24,29 @@ struct SQLDialects: OptionSet {
     ///
     /// A file that fits several is read in a way that keeps its values. If the dialects disagree on
     /// them, the error asks for `--format`.
-    static func format(of input: ImportInput) throws(ClusterError) -> FileFormat {
+    static func detectFormat(of input: ImportInput) throws(ClusterError) -> FileFormat {
         var (lexer, script) = (SQLLexer(input, format: .sql), SQLScriptAnalyzer())
         var isAtEnd = false
         while !isAtEnd {
             // The reader reports errors; a statement that fails here can still show its dialect.
-            isAtEnd = (try? lexer.next()) == nil
-            lexer.dialects.narrow(by: lexer.statement)
+            isAtEnd = (try? lexer.nextStatement()) == nil
+            lexer.dialects.narrowCandidates(by: lexer.statement)
             if let format = lexer.dialects.format { return format }
             if !isAtEnd { script.analyze(lexer.statement) }
         }
-        try Interrupt.check()
+        try InterruptSignal.throwIfReceived()
         var (dialects, likely) = (lexer.dialects, lexer.dialects)
         for column in script.schema.tables.lazy.flatMap(\.columns) {
             // Only SQLite allows a column without a type.
-            if column.typeName.isEmpty { dialects.narrow(to: .sqlite) }
-            likely.narrow(to: self.typeNames[column.typeName] ?? .all)
-            if case .counter = column.defaultValue { likely.narrow(to: .mysql) }
+            if column.typeName.isEmpty { dialects.narrowCandidates(to: .sqlite) }
+            likely.narrowCandidates(to: self.typeNames[column.typeName] ?? .all)
+            if case .counter = column.defaultValue { likely.narrowCandidates(to: .mysql) }
         }
         if let format = dialects.format { return format }
         let isComputed = script.computedLine != nil && dialects.contains(.sqlite)
         if !isComputed, let format = likely.format { return format }
         if let line = lexer.backslashLine, dialects.contains(.mysql), likely != .postgres {
-            throw lexer.stream.failure(
+            throw lexer.stream.makeError(
                 "cannot determine the SQL dialect: only MySQL reads a backslash as an escape",
                 line: line,
                 hint: "Add --format mysql, or keep backslashes with --format postgres or "
@@ -56,7 +56,7 @@ struct SQLDialects: OptionSet {
         guard dialects.contains(.sqlite) else { return .sql }
         guard let (line, value) = script.changedValue else { return .sqliteDump }
         guard let computedLine = script.computedLine else { return .sql }
-        throw lexer.stream.failure(
+        throw lexer.stream.makeError(
             "cannot determine the SQL dialect: SQLite would round or convert \(value)",
             line: line,
             hint: "--format sql keeps the value, but does not execute line \(computedLine); "
@@ -70,7 +70,7 @@ struct SQLDialects: OptionSet {
         "TIMESTAMPTZ": .postgres, "MEDIUMTEXT": .mysql, "LONGTEXT": .mysql, "LONGBLOB": .mysql,
     ]
 
-    private static func table(_ lists: [(SQLDialects, String)]) -> [String: SQLDialects] {
+    private static func makeLookupTable(_ lists: [(SQLDialects, String)]) -> [String: SQLDialects] {
         let pairs = lists.flatMap { dialects, list in
             list.split(separator: ", ").map { (String($0), dialects) }
         }
@@ -78,7 +78,7 @@ struct SQLDialects: OptionSet {
     }
 
     /// The first one or two tokens of statements that only some dialects have.
-    private static let openings = table([
+    private static let openings = makeLookupTable([
         (.sqlite, "PRAGMA, INSERT OR, CREATE VIRTUAL"),
         (.postgres, "COPY, COMMENT ON, CREATE EXTENSION, CREATE TYPE, CREATE DOMAIN, DO $"),
         (.postgres, "CREATE UNLOGGED, SET CLIENT_ENCODING, SET SEARCH_PATH, SET STATEMENT_TIMEOUT"),
@@ -92,7 +92,7 @@ struct SQLDialects: OptionSet {
     ])
 
     /// Adjacent tokens that only some dialects have; `'` stands for a string.
-    private static let pairs = table([
+    private static let pairs = makeLookupTable([
         (.sqlite, "KEY AUTOINCREMENT, AUTOINCREMENT ), WITHOUT ROWID, ) STRICT, TABLE [, INTO ["),
         (.sqlite, "EXISTS [, COLLATE NOCASE, TABLE ', EXISTS '"),
         (.postgres, ": :, $ $, AS $, [ ], ARRAY [, PUBLIC ., TABLE ONLY, OWNER TO, AS IDENTITY"),
@@ -103,15 +103,15 @@ struct SQLDialects: OptionSet {
         ([.postgres, .sqlite], "ON CONFLICT"),
     ])
 
-    private mutating func narrow(by statement: SQLLexer.Statement) {
-        if statement.isOnSQLiteTable { self.narrow(to: .sqlite) }
+    private mutating func narrowCandidates(by statement: SQLLexer.Statement) {
+        if statement.isOnSQLiteTable { self.narrowCandidates(to: .sqlite) }
         let isInsert = statement.starts(with: "INSERT")
         var (previous, endsInEscape) = ("", false)
         for (position, token) in statement.tokens.enumerated() where self.format == nil {
             var word = token.keyword
             // Standard rules end the string at the quote in 'it\'s', and leave a stray word.
             if endsInEscape, !word.isEmpty, word != "WHERE", word != "AS" {
-                self.narrow(to: .mysql)
+                self.narrowCandidates(to: .mysql)
             }
             endsInEscape = false
             switch token {
@@ -121,8 +121,8 @@ struct SQLDialects: OptionSet {
             default: break
             }
             let pair = position == 0 ? word : previous + " " + word
-            if position < 2, let dialects = Self.openings[pair] { self.narrow(to: dialects) }
-            if let dialects = Self.pairs[pair] { self.narrow(to: dialects) }
+            if position < 2, let dialects = Self.openings[pair] { self.narrowCandidates(to: dialects) }
+            if let dialects = Self.pairs[pair] { self.narrowCandidates(to: dialects) }
             previous = word
         }
     }

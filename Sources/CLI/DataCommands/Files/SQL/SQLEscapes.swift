@@ -5,13 +5,13 @@ enum SQLEscapes {
     static let backslash = UInt8(ascii: "\\")
 
     /// Decodes pairs of hexadecimal digits; nil if the input is malformed.
-    static func hex(_ digits: ArraySlice<UInt8>) -> [UInt8]? {
-        let values = digits.compactMap(HexDigit.value).map { UInt8($0) }
+    static func decodeHex(_ digits: ArraySlice<UInt8>) -> [UInt8]? {
+        let values = digits.compactMap(HexDigit.parse).map { UInt8($0) }
         guard values.count == digits.count, values.count.isMultiple(of: 2) else { return nil }
         return stride(from: 0, to: values.count, by: 2).map { values[$0] << 4 | values[$0 + 1] }
     }
 
-    static func unescaped(_ text: ArraySlice<UInt8>, _ format: FileFormat) -> [UInt8] {
+    static func unescape(_ text: ArraySlice<UInt8>, format: FileFormat) -> [UInt8] {
         guard text.contains(self.backslash) else { return Array(text) }
         var (bytes, rest) = ([UInt8](), text)
         while let byte = rest.popFirst() {
@@ -19,7 +19,7 @@ enum SQLEscapes {
                 bytes.append(byte)
                 continue
             }
-            if format != .mysql, let code = self.numericEscape(&rest) {
+            if format != .mysql, let code = self.readNumericEscape(&rest) {
                 bytes += code
                 continue
             }
@@ -41,7 +41,7 @@ enum SQLEscapes {
     }
 
     /// Consumes `101`, `x41` or `u0041` after a backslash.
-    private static func numericEscape(_ rest: inout ArraySlice<UInt8>) -> [UInt8]? {
+    private static func readNumericEscape(_ rest: inout ArraySlice<UInt8>) -> [UInt8]? {
         let (letters, count, radix) =
             switch Unicode.Scalar(rest.first ?? 0) {
             case "x": (1, 2, 16)
@@ -50,7 +50,7 @@ enum SQLEscapes {
             default: (0, 3, 8)
             }
         let digits = rest.dropFirst(letters).prefix(count)
-            .prefix { (HexDigit.value($0) ?? 16) < radix }
+            .prefix { (HexDigit.parse($0) ?? 16) < radix }
         guard let value = UInt32(String(utf8: digits), radix: radix) else { return nil }
         rest.removeFirst(letters + digits.count)
         guard count >= 4 else { return [UInt8(truncatingIfNeeded: value)] }

@@ -73,7 +73,7 @@ struct SQLLexer {
         ]
     }
 
-    mutating func next() throws(ClusterError) -> Statement? {
+    mutating func nextStatement() throws(ClusterError) -> Statement? {
         var isInBody = false
         while let statement = try self.readStatement() {
             if isInBody {
@@ -115,18 +115,18 @@ struct SQLLexer {
     }
 
     /// Reads the dialect and the character set from the comments that dump programs write.
-    private mutating func inspect(comment: [UInt8]) {
-        let words = comment.prefix(80).split { $0 <= 0x20 }.map { String(utf8: $0) }
+    private mutating func detectDialect(fromComment: [UInt8]) {
+        let words = fromComment.prefix(80).split { $0 <= 0x20 }.map { String(utf8: $0) }
         switch words.prefix(2).joined(separator: " ") {
-        case "PostgreSQL database": self.dialects.narrow(to: .postgres)
-        case "MySQL dump", "MariaDB dump", "phpMyAdmin SQL": self.dialects.narrow(to: .mysql)
+        case "PostgreSQL database": self.dialects.narrowCandidates(to: .postgres)
+        case "MySQL dump", "MariaDB dump", "phpMyAdmin SQL": self.dialects.narrowCandidates(to: .mysql)
         default: break
         }
-        let version = comment.drop { $0 == UInt8(ascii: "M") }
+        let version = fromComment.drop { $0 == UInt8(ascii: "M") }
         guard version.first == UInt8(ascii: "!"), version.dropFirst().first?.isDigit == true else {
             return
         }
-        self.dialects.narrow(to: .mysql)
+        self.dialects.narrowCandidates(to: .mysql)
         if words.count >= 4, words[1] == "SET", words[2] == "NAMES" {
             self.declaredEncoding = words[3].uppercased()
         }
@@ -140,7 +140,7 @@ struct SQLLexer {
             if start + String(utf8: Array(signs)).uppercased() == "DELIMITER;" { return }
             start = ""
         }
-        throw self.failure(
+        throw self.makeError(
             "DELIMITER is never reset",
             hint: "The file is truncated, or lacks the line: DELIMITER ;"
         )
@@ -154,18 +154,18 @@ struct SQLLexer {
                 self.statement = Statement(line: self.stream.line, column: self.stream.column)
                 self.length = 0
             }
-            guard let first = try self.byte() else { break }
-            guard let token = try self.token(first) else { continue }
+            guard let first = try self.readByte() else { break }
+            guard let token = try self.readToken(startingWith: first) else { continue }
             if token == .sign("(") { depth += 1 } else if token == .sign(")") { depth -= 1 }
             let isFirst = self.statement.tokens.isEmpty
             if token == .sign(";"), depth <= 0 {
                 if !isFirst { return self.statement }
             } else if isFirst, token == .sign("\\") {
                 // A command of psql.
-                self.dialects.narrow(to: .postgres)
+                self.dialects.narrowCandidates(to: .postgres)
                 _ = try self.stream.restOfLine()
             } else if isFirst, token.keyword == "DELIMITER" {
-                self.dialects.narrow(to: .mysql)
+                self.dialects.narrowCandidates(to: .mysql)
                 try self.skipCustomDelimiterBlock()
             } else {
                 self.statement.tokens.append(token)
@@ -176,13 +176,13 @@ struct SQLLexer {
     }
 
     /// Returns an error at the start of the last statement.
-    func failure(_ message: String, hint: String = "") -> ClusterError {
+    func makeError(_ message: String, hint: String = "") -> ClusterError {
         let (line, column) = (self.statement.line, self.statement.column)
-        return self.stream.failure(message, line: line, column: column, hint: hint)
+        return self.stream.makeError(message, line: line, column: column, hint: hint)
     }
 
     var truncationError: ClusterError {
-        self.failure(
+        self.makeError(
             "the file ends within this statement",
             hint:
                 "The file is truncated, or it is not \(self.format.title); set its format with "
@@ -191,7 +191,7 @@ struct SQLLexer {
     }
 
     /// Takes the next byte; in a string, the file's own line ending counts as LF.
-    private mutating func byte(inString: Bool = false) throws(ClusterError) -> UInt8? {
+    private mutating func readByte(inString: Bool = false) throws(ClusterError) -> UInt8? {
         guard var byte = try self.stream.nextByte() else { return nil }
         if !inString {
             if byte == 0x0A { self.hasCRLF = self.previous == 0x0D }
@@ -205,7 +205,7 @@ struct SQLLexer {
         guard self.length <= InputStream.recordBytesMax,
             self.statement.tokens.count <= Self.tokensMax
         else {
-            throw self.failure(
+            throw self.makeError(
                 "a statement has over 64 MiB or 8,000,000 tokens",
                 hint: "Check for an open quote, or dump fewer rows per statement."
             )
@@ -216,7 +216,7 @@ struct SQLLexer {
 
     private mutating func consume(_ sign: Unicode.Scalar) throws(ClusterError) -> Bool {
         guard try self.stream.peek() == UInt8(ascii: sign) else { return false }
-        return try self.byte() != nil
+        return try self.readByte() != nil
     }
 
     private mutating func readBytes(
@@ -226,7 +226,7 @@ struct SQLLexer {
         var bytes = first
         while let byte = try self.stream.peek(), fits(byte, bytes.last ?? 0) {
             bytes.append(byte)
-            _ = try self.byte()
+            _ = try self.readByte()
         }
         return bytes
     }
@@ -236,34 +236,34 @@ struct SQLLexer {
     }
 
     /// Reads one token; nil for white space and comments.
-    private mutating func token(_ first: UInt8) throws(ClusterError) -> SQLToken? {
+    private mutating func readToken(startingWith first: UInt8) throws(ClusterError) -> SQLToken? {
         let isMySQL = self.format == .mysql
         switch Unicode.Scalar(first) {
         case "\0"..." ": return nil
         case "-" where try self.consume("-"), "#" where isMySQL:
             let comment = try self.readBytes(from: []) { byte, _ in byte != 0x0A }
-            self.inspect(comment: comment)
+            self.detectDialect(fromComment: comment)
             return nil
         case "/" where try self.consume("*"):
             let comment = try self.readUntil(Array("*/".utf8), inString: false)
-            self.inspect(comment: comment)
+            self.detectDialect(fromComment: comment)
             return nil
-        case "'": return .text(try self.quoted(first, hasEscapes: self.hasBackslashEscapes))
+        case "'": return .text(try self.readQuoted(first, hasEscapes: self.hasBackslashEscapes))
         case "\"", "`":
             let isDouble = first == UInt8(ascii: "\"")
             if !isDouble {
-                self.dialects.narrow(to: [.mysql, .sqlite])
+                self.dialects.narrowCandidates(to: [.mysql, .sqlite])
             } else if ["TABLE", "INTO", "EXISTS"].contains(self.statement.tokens.last?.keyword) {
-                self.dialects.narrow(to: [.postgres, .sqlite])
+                self.dialects.narrowCandidates(to: [.postgres, .sqlite])
             }
             let hasEscapes = isMySQL && isDouble && self.hasBackslashEscapes
-            let bytes = try self.quoted(first, hasEscapes: hasEscapes)
+            let bytes = try self.readQuoted(first, hasEscapes: hasEscapes)
             // In MySQL this may be a string, whose bytes must stay as they are.
             if isMySQL, isDouble, self.codePage != nil || !bytes.isUTF8 { return .text(bytes) }
-            return .name(self.name(bytes))
+            return .name(self.decodeIdentifier(bytes))
         case "[" where self.format == .sqliteDump:
             let bytes = try self.readUntil([UInt8(ascii: "]")])
-            return .name(self.name(bytes))
+            return .name(self.decodeIdentifier(bytes))
         case "$" where self.format == .postgres:
             let tag = try self.readBytes(from: [first]) { byte, _ in Self.isWordByte(byte) }
             return try self.consume("$") ? .text(try self.readUntil(tag + [first])) : .sign("$")
@@ -273,21 +273,21 @@ struct SQLLexer {
                     || before | 0x20 == UInt8(ascii: "e") && "+-".utf8.contains(byte)
             }
             if isMySQL, bytes.starts(with: "0b".utf8) { return .bits(Array(bytes.dropFirst(2))) }
-            let hex = bytes.starts(with: "0x".utf8) ? SQLEscapes.hex(bytes.dropFirst(2)) : nil
+            let hex = bytes.starts(with: "0x".utf8) ? SQLEscapes.decodeHex(bytes.dropFirst(2)) : nil
             return hex.map { .bytes($0) } ?? .number(bytes)
         default:
-            return Self.isWordByte(first) ? try self.word(first) : .sign(Unicode.Scalar(first))
+            return Self.isWordByte(first) ? try self.readWord(startingWith: first) : .sign(Unicode.Scalar(first))
         }
     }
 
-    private mutating func name(_ bytes: [UInt8]) -> String {
+    private mutating func decodeIdentifier(_ bytes: [UInt8]) -> String {
         let text = self.codePage?.decoded(bytes) ?? bytes
         if !text.isUTF8 { self.statement.hasInvalidName = true }
         return String(utf8: text)
     }
 
     /// A word, or a value with a letter before its quote.
-    private mutating func word(_ first: UInt8) throws(ClusterError) -> SQLToken? {
+    private mutating func readWord(startingWith first: UInt8) throws(ClusterError) -> SQLToken? {
         var bytes = try self.readBytes(from: [first]) { byte, _ in
             Self.isWordByte(byte) || byte == UInt8(ascii: "$")
         }
@@ -295,15 +295,15 @@ struct SQLLexer {
         if bytes.starts(with: "\u{FEFF}".utf8) { bytes.removeFirst(3) }
         if bytes.isEmpty { return nil }
         guard bytes.count == 1, "exbn".utf8.contains(first | 0x20), try self.consume("'") else {
-            return .word(self.name(bytes))
+            return .word(self.decodeIdentifier(bytes))
         }
         let letter = Unicode.Scalar(first | 0x20)
-        if letter == "e" { self.dialects.narrow(to: .postgres) }
-        if letter == "b" || letter == "n" { self.dialects.narrow(to: [.postgres, .mysql]) }
+        if letter == "e" { self.dialects.narrowCandidates(to: .postgres) }
+        if letter == "b" || letter == "n" { self.dialects.narrowCandidates(to: [.postgres, .mysql]) }
         let hasEscapes = letter == "e" || self.hasBackslashEscapes
-        let text = try self.quoted(UInt8(ascii: "'"), hasEscapes: hasEscapes)
+        let text = try self.readQuoted(UInt8(ascii: "'"), hasEscapes: hasEscapes)
         if letter == "b" { return .bits(text) }
-        return (letter == "x" ? SQLEscapes.hex(text[...]) : nil).map { .bytes($0) } ?? .text(text)
+        return (letter == "x" ? SQLEscapes.decodeHex(text[...]) : nil).map { .bytes($0) } ?? .text(text)
     }
 
     private mutating func readUntil(_ end: [UInt8], inString: Bool = true) throws(ClusterError)
@@ -311,22 +311,22 @@ struct SQLLexer {
     {
         var bytes: [UInt8] = []
         while !bytes.suffix(end.count).elementsEqual(end) {
-            guard let byte = try self.byte(inString: inString) else { throw self.truncationError }
+            guard let byte = try self.readByte(inString: inString) else { throw self.truncationError }
             bytes.append(byte)
         }
         return bytes.dropLast(end.count)
     }
 
-    private mutating func quoted(_ quote: UInt8, hasEscapes: Bool) throws(ClusterError) -> [UInt8] {
+    private mutating func readQuoted(_ quote: UInt8, hasEscapes: Bool) throws(ClusterError) -> [UInt8] {
         var bytes: [UInt8] = []
-        while let byte = try self.byte(inString: true) {
+        while let byte = try self.readByte(inString: true) {
             if byte == quote, try !self.consume(Unicode.Scalar(quote)) {
-                return hasEscapes ? SQLEscapes.unescaped(bytes[...], self.format) : bytes
+                return hasEscapes ? SQLEscapes.unescape(bytes[...], format: self.format) : bytes
             }
             bytes.append(byte)
             guard byte == SQLEscapes.backslash else { continue }
             self.backslashLine = self.backslashLine ?? self.stream.line
-            if hasEscapes, let next = try self.byte(inString: true) { bytes.append(next) }
+            if hasEscapes, let next = try self.readByte(inString: true) { bytes.append(next) }
         }
         throw self.truncationError
     }

@@ -20,31 +20,31 @@ struct SQLScriptAnalyzer {
                 "PRAGMA", "FOREIGN_KEYS", "", "OFF",
             ])
         guard self.isSQLiteDump == false else { return }
-        let cursor = SQLCursor(rest: statement.tokens[...], format: .sql)
+        let cursor = SQLTokenCursor(rest: statement.tokens[...], format: .sql)
         let isParsed: Bool
         if let insert = SQLInsert(cursor) {
             isParsed = self.analyze(insert, line: statement.line)
         } else if statement.starts(with: "UPDATE") || statement.starts(with: "DELETE") {
             isParsed = false
-            for token in statement.tokens { self.check(token, column: .init(name: ""), line: statement.line) }
+            for token in statement.tokens { self.checkForLossyConversion(token, column: .init(name: ""), line: statement.line) }
         } else {
-            isParsed = (try? self.schema.apply(cursor)) != nil && statement.unsupportedChange == nil
+            isParsed = (try? self.schema.applyDDL(cursor)) != nil && statement.unsupportedChange == nil
         }
         if !isParsed { self.computedLine = self.computedLine ?? statement.line }
     }
 
     /// Checks a statement's values, and returns whether parsing yields all of them.
     private mutating func analyze(_ statement: SQLInsert, line: Int) -> Bool {
-        guard let table = self.schema.index(of: statement.table) else { return true }
+        guard let table = self.schema.index(ofTable: statement.table) else { return true }
         let (columns, omitted) = self.schema.columns(of: statement, in: table)
         var (insert, isParsed) = (statement, statement.isSupported)
         for column in omitted {
             if column.defaultValue == .computed { isParsed = false }
-            if case .literal(let value) = column.defaultValue { self.check(value, column: column, line: line) }
+            if case .literal(let value) = column.defaultValue { self.checkForLossyConversion(value, column: column, line: line) }
         }
         // SQLite numbers the rows that omit an INTEGER PRIMARY KEY.
         let key = self.schema.tables[table].key.first
-            .flatMap { self.schema.position(of: $0, in: table) }
+            .flatMap { self.schema.position(ofColumn: $0, in: table) }
             .map { self.schema.tables[table].columns[$0] }
         let rowID = key?.typeName == "INTEGER" && key?.defaultValue == nil ? key?.name : nil
         if let rowID, !columns.contains(where: { $0.name == rowID }) { isParsed = false }
@@ -54,39 +54,39 @@ struct SQLScriptAnalyzer {
                 if literal == nil || literal == .word("NULL") && column.name == rowID {
                     isParsed = false
                 }
-                if let literal { self.check(literal, column: column, line: line) }
+                if let literal { self.checkForLossyConversion(literal, column: column, line: line) }
             }
         }
         return isParsed && !insert.hasClause
     }
 
-    private mutating func check(_ literal: SQLToken, column: DumpColumn, line: Int) {
+    private mutating func checkForLossyConversion(_ literal: SQLToken, column: DumpColumn, line: Int) {
         guard self.changedValue == nil else { return }
-        func isDeclared(_ parts: String...) -> Bool {
+        func typeNameContains(_ parts: String...) -> Bool {
             parts.contains { column.typeName.contains($0) }
         }
         switch literal {
         case .number(let digits):
             let text = String(utf8: digits)
-            if Int(text).map(String.init) == text || isDeclared("REAL", "FLOA", "DOUB") { return }
+            if Int(text).map(String.init) == text || typeNameContains("REAL", "FLOA", "DOUB") { return }
             let isKept =
-                isDeclared("CHAR", "CLOB", "TEXT")
-                ? digits.count <= 16 && Double(text)?.description == text : Self.isExact(text)
+                typeNameContains("CHAR", "CLOB", "TEXT")
+                ? digits.count <= 16 && Double(text)?.description == text : Self.isExactlyRepresentable(text)
             if !isKept { self.changedValue = (line, String(text.prefix(60))) }
         case .text(let bytes):
             guard bytes.allSatisfy({ $0.isDigit || " +-.eE".utf8.contains($0) }),
                 !column.typeName.isEmpty,
-                !isDeclared("CHAR", "CLOB", "TEXT", "BLOB", "REAL", "FLOA", "DOUB")
+                !typeNameContains("CHAR", "CLOB", "TEXT", "BLOB", "REAL", "FLOA", "DOUB")
             else { return }
             let text = String(utf8: bytes.filter { $0 != 0x20 })
-            guard Double(text) != nil, column.type == .string || !Self.isExact(text) else { return }
+            guard Double(text) != nil, column.type == .string || !Self.isExactlyRepresentable(text) else { return }
             self.changedValue = (line, "'\(text.prefix(60))'")
         default: break
         }
     }
 
     /// Whether a number survives as an integer or a double; one with an exponent is approximate.
-    private static func isExact(_ text: String) -> Bool {
+    private static func isExactlyRepresentable(_ text: String) -> Bool {
         guard Int(text) == nil, !text.contains(where: { $0 == "e" || $0 == "E" }),
             let double = Double(text)
         else { return true }

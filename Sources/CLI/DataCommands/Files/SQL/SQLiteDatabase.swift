@@ -17,20 +17,20 @@ final class SQLiteDatabase {
     init(path: String?) throws(RowRejection) {
         let flags = path == nil ? SQLITE_OPEN_READWRITE : SQLITE_OPEN_READONLY
         // An absolute path cannot be mistaken for a URI with options.
-        let name = path.map(Files.absolute) ?? ""
+        let name = path.map(Files.absolutePath) ?? ""
         guard sqlite3_open_v2(name, &self.handle, flags, nil) == SQLITE_OK else { throw self.error }
         atoll_sqlite_distrust(self.handle)
         sqlite3_busy_timeout(self.handle, 5_000)
         sqlite3_limit(self.handle, SQLITE_LIMIT_LENGTH, Int32(InputStream.recordBytesMax))
         let this = Unmanaged.passUnretained(self).toOpaque()
-        sqlite3_progress_handler(self.handle, 1_000, { SQLiteDatabase.fromOpaque($0).mustStop() }, this)
+        sqlite3_progress_handler(self.handle, 1_000, { SQLiteDatabase.fromOpaque($0).shouldInterruptQuery() }, this)
         sqlite3_set_authorizer(
             self.handle,
             { this, action, _, _, _, _ in SQLiteDatabase.fromOpaque(this).authorize(action) },
             this
         )
         if path == nil {
-            self.addUnistr()
+            self.registerUnistrFunction()
             for setting in ["max_page_count = \(Self.pagesMax)", "journal_mode = OFF"] {
                 _ = try self.queryStrings("PRAGMA " + setting)
             }
@@ -46,9 +46,9 @@ final class SQLiteDatabase {
         return Unmanaged.fromOpaque(pointer).takeUnretainedValue()
     }
 
-    private func mustStop() -> Int32 {
+    private func shouldInterruptQuery() -> Int32 {
         self.stepsLeft -= 1
-        return self.stepsLeft < 0 || Interrupt.wasReceived ? 1 : 0
+        return self.stepsLeft < 0 || InterruptSignal.wasReceived ? 1 : 0
     }
 
     /// A dump may make, fill and change tables, and nothing else.
@@ -65,7 +65,7 @@ final class SQLiteDatabase {
     }
 
     /// Since version 3.50 dumps write control characters by this function.
-    private func addUnistr() {
+    private func registerUnistrFunction() {
         sqlite3_create_function_v2(
             self.handle,
             "unistr",
@@ -74,7 +74,7 @@ final class SQLiteDatabase {
             nil,
             { context, _, values in
                 guard let text = sqlite3_value_text(values?[0]) else { return }
-                let bytes = SQLEscapes.unescaped(Array(String(cString: text).utf8)[...], .sqlite)
+                let bytes = SQLEscapes.unescape(Array(String(cString: text).utf8)[...], format: .sqlite)
                 atoll_sqlite_result(context, String(utf8: bytes))
             },
             nil,
@@ -104,7 +104,7 @@ final class SQLiteDatabase {
         let query = try Query(self, Array(sql.utf8))
         var rows: [[String]] = []
         while try query.step() {
-            rows.append((0..<query.count).map { String(utf8: query.bytes($0)) })
+            rows.append((0..<query.count).map { String(utf8: query.columnBytes($0)) })
         }
         return rows
     }
@@ -134,7 +134,7 @@ final class SQLiteDatabase {
             return status == SQLITE_ROW
         }
 
-        func bytes(_ column: Int) -> [UInt8] {
+        func columnBytes(_ column: Int) -> [UInt8] {
             let start = sqlite3_column_blob(self.handle, Int32(column))
             let count = Int(sqlite3_column_bytes(self.handle, Int32(column)))
             return Array(UnsafeRawBufferPointer(start: start, count: start == nil ? 0 : count))
@@ -142,15 +142,15 @@ final class SQLiteDatabase {
 
         /// Returns a column's value; nil for NULL, and text for a number that DynamoDB cannot
         /// store.
-        func value(_ column: Int) -> AttributeValue? {
+        func columnValue(_ column: Int) -> AttributeValue? {
             switch sqlite3_column_type(self.handle, Int32(column)) {
             case SQLITE_INTEGER:
                 return .number(DecimalNumber(Int(sqlite3_column_int64(self.handle, Int32(column)))))
             case SQLITE_FLOAT:
                 let text = Array("\(sqlite3_column_double(self.handle, Int32(column)))".utf8)
-                return (try? .number(written: text)) ?? .string(text)
-            case SQLITE_TEXT: return .string(self.bytes(column))
-            case SQLITE_BLOB: return .binary(self.bytes(column))
+                return (try? .parseNumber(text)) ?? .string(text)
+            case SQLITE_TEXT: return .string(self.columnBytes(column))
+            case SQLITE_BLOB: return .binary(self.columnBytes(column))
             default: return nil
             }
         }

@@ -20,7 +20,7 @@ final class SQLiteSource: ImportSource {
         self.database = try Self.mappingErrors(input.name) { () throws(RowRejection) in
             try SQLiteDatabase(path: format == .sqlite ? input.paths.first : nil)
         }
-        if format == .sqliteDump { try self.load(input) }
+        if format == .sqliteDump { try self.loadDump(input) }
         try Self.mappingErrors(input.name) { () throws(RowRejection) in try self.readSchema() }
     }
 
@@ -30,16 +30,16 @@ final class SQLiteSource: ImportSource {
         _ body: () throws(RowRejection) -> Value
     ) throws(ClusterError) -> Value {
         do { return try body() } catch {
-            try Interrupt.check()
+            try InterruptSignal.throwIfReceived()
             throw ClusterError("\(location): \(Escape.terminal(error.reason, max: 300))", hint: hint)
         }
     }
 
-    private func load(_ input: ImportInput) throws(ClusterError) {
+    private func loadDump(_ input: ImportInput) throws(ClusterError) {
         var lexer = SQLLexer(input, format: .sqliteDump)
         var openedAt: Int?
         var script = SQLScriptAnalyzer()
-        while let statement = try lexer.next() {
+        while let statement = try lexer.nextStatement() {
             guard !statement.hasInvalidName else { throw lexer.invalidName }
             script.analyze(statement)
             let words = statement.tokens.prefix(2).map(\.keyword)
@@ -71,7 +71,7 @@ final class SQLiteSource: ImportSource {
             )
         }
         if let openedAt {
-            throw lexer.stream.failure(
+            throw lexer.stream.makeError(
                 "BEGIN has no COMMIT",
                 line: openedAt,
                 hint: "The file is truncated."
@@ -132,7 +132,7 @@ final class SQLiteSource: ImportSource {
         }
     }
 
-    func read(_ take: (Row) throws(ClusterError) -> Bool) throws(ClusterError) {
+    func forEachRow(_ take: (Row) throws(ClusterError) -> Bool) throws(ClusterError) {
         for (index, relation) in self.relations.enumerated() {
             let names = relation.columns.map(\.name)
             let sql =
@@ -144,7 +144,7 @@ final class SQLiteSource: ImportSource {
             }
             while try Self.mappingErrors(location, query.step) {
                 let cells: Row.Cells = names.enumerated().compactMap { column, name in
-                    query.value(column).map { (name, $0) }
+                    query.columnValue(column).map { (name, $0) }
                 }
                 guard try take(Row(relation: index, cells: .success(cells))) else { return }
             }

@@ -12,25 +12,25 @@ import TemporaryClusters
 extension LongTimeoutProbe {
     /// Watches a real cluster, through the endpoints of its regions.
     @MainLoop func run(
-        in cluster: RunCluster,
+        in cluster: TestClusterHandle,
         on loop: EventLoop,
         until isStopped: () -> Bool
     ) async -> Outcome {
         var (monitor, response) = (self, JSONValue.null)
         let http = HTTPClient(loop)
         while !isStopped() {
-            let move = monitor.next(after: response, now: WallTime(nanoseconds: TimeText.now))
+            let move = monitor.nextAction(after: response, now: WallTime(nanoseconds: LocalTimeFormat.now))
             await loop.sleep(milliseconds: Self.pause / .milliseconds(1))
             switch move {
             case .end(let outcome): return outcome
             case .countTombstones:
                 let regions = try? await cluster.call(SupervisorAPI.status).regions
-                let tables = regions?.first { $0.name == self.region }.map(TableReport.all)
+                let tables = regions?.first { $0.name == self.region }.map(TableReport.collectTables)
                 let count = tables?.first { $0.name == self.table }?.tombstones
                 response = if case .exact(let count) = count { .integer(count) } else { .null }
             case .request(let target, let body, let region):
                 let port = cluster.state.regions.first { $0.name == region }?.port ?? 0
-                response = (try? await http.dynamoDB(target, body, port: port).get().json) ?? .null
+                response = (try? await http.callDynamoDB(target, body: body, port: port).get().json) ?? .null
             }
         }
         return .failed("the run was interrupted")
@@ -46,10 +46,10 @@ extension TableStepResults {
     {
         switch outcome {
         case .tookEffect(let span):
-            self.watched = .known(time.unscaled(span))
+            self.watched = .known(time.unscaledDuration(span))
             return "took effect after \(DisplayFormat.duration(span, at: time))"
         case .notYet(let span, let why):
-            self.watched = .atLeast(time.unscaled(span), why)
+            self.watched = .atLeast(time.unscaledDuration(span), why)
             return "no effect after \(DisplayFormat.duration(span, at: time)): \(why)"
         case .failed(let why): throw ClusterError(why, hint: "")
         }

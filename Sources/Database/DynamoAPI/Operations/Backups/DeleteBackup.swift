@@ -4,6 +4,6 @@ extension ServiceOperation {
         "except system backups",
         members: "BackupArn! string"
     ) { (tree) throws(ServiceError) in
-        try BackupChecks.checkBackupARN(tree)
+        try BackupRequestValidation.checkBackupARN(tree)
     }
 }

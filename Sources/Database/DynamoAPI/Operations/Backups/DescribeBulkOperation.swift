@@ -4,6 +4,6 @@ extension ServiceOperation {
         "",
         members: "BulkOperationArn! string(37..1024)"
     ) { (tree) throws(ServiceError) in
-        try BackupChecks.checkBulkARN(tree)
+        try BackupRequestValidation.checkBulkARN(tree)
     }
 }

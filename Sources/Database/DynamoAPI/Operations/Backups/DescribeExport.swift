@@ -4,6 +4,6 @@ extension ServiceOperation {
         "",
         members: "ExportArn! string(37..1024)"
     ) { (tree) throws(ServiceError) in
-        try BackupChecks.resourceID(tree.string("ExportArn"), of: "Export")
+        try BackupRequestValidation.parseResourceID(tree.string(named: "ExportArn"), of: "Export")
     }
 }

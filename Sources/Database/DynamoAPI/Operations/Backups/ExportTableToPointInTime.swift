@@ -13,34 +13,34 @@ extension ServiceOperation {
             IncrementalExportSpecification, FilterSpecification
             """
     ) { (tree) throws(ServiceError) in
-        try BackupChecks.checkTableARN(tree)
+        try BackupRequestValidation.checkTableARN(tree)
         try tree.checkExportType()
-        if tree.has("S3SseKmsKeyId"), tree.string("S3SseAlgorithm") != "KMS" {
+        if tree.hasMember("S3SseKmsKeyId"), tree.string(named: "S3SseAlgorithm") != "KMS" {
             throw .invalidRequest("KMS Key Id is not supported for this encryption type")
         }
         // Leave room for the rest of the object key.
-        if let prefix = tree.string("S3Prefix"), prefix.utf8.count > 948 {
+        if let prefix = tree.string(named: "S3Prefix"), prefix.utf8.count > 948 {
             throw .invalidRequest("S3 Prefix is too long")
         }
-        try tree.structure("FilterSpecification")?.checkFilter()
+        try tree.structure(named: "FilterSpecification")?.checkExportFilter()
     }
 }
 
-extension RequestTree {
+extension ValidatedRequestJSON {
     private static let filterMembers = ItemParameterSet([
         .projectionExpression, .filterExpression, .keyConditionExpression,
         .expressionAttributeNames, .expressionAttributeValues,
     ])
 
     fileprivate func checkExportType() throws(ServiceError) {
-        switch (self.string("ExportType"), self.structure("IncrementalExportSpecification")) {
+        switch (self.string(named: "ExportType"), self.structure(named: "IncrementalExportSpecification")) {
         case ("INCREMENTAL_EXPORT", nil):
             throw .invalidRequest(
                 "Incremental Export Specification expected when export type is set as Incremental "
                     + "Export"
             )
         case ("INCREMENTAL_EXPORT", let period?):
-            guard !period.has("ExportFromTime") else { return }
+            guard !period.hasMember("ExportFromTime") else { return }
             throw .invalidRequest("ExportFromTime must be provided in IncrementalExportSpecification")
         case (nil, _?):
             throw .invalidRequest(
@@ -58,14 +58,14 @@ extension RequestTree {
 
     /// Parses the expressions to reject invalid ones early; the export checks them against the key
     /// schema.
-    fileprivate func checkFilter() throws(ServiceError) {
+    fileprivate func checkExportFilter() throws(ServiceError) {
         let filter = try self.text.withUnsafeBufferPointer { (text) throws(ServiceError) in
             var reader = RequestReader(text)
             return try ItemParameters(request: "FilterSpecification", &reader, Self.filterMembers)
         }
-        try filter.checkValues()
+        try filter.checkExpressionValues()
         do throws(ExpressionError) {
-            var names = try Substitutions(filter.bindings)
+            var names = try ExpressionPlaceholders(filter.bindings)
             if let text = filter.filter {
                 _ = try ConditionExpression(parsing: text, kind: .filter, &names)
             }

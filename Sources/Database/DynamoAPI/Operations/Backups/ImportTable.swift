@@ -7,8 +7,8 @@ extension ServiceOperation {
             InputFormatOptions, InputCompressionType ZSTD|NONE|GZIP, TableCreationParameters!
             """
     ) { (tree) throws(ServiceError) in
-        if let format = tree.string("InputFormat"), format != "CSV",
-            tree.structure("InputFormatOptions")?.has("Csv") == true
+        if let format = tree.string(named: "InputFormat"), format != "CSV",
+            tree.structure(named: "InputFormatOptions")?.hasMember("Csv") == true
         {
             throw .invalidRequest("Unsupported InputFormatOptions for the given input format: \(format).")
         }

@@ -9,8 +9,8 @@ extension ServiceOperation {
             """,
         isTableOptional: true
     ) { (tree) throws(ServiceError) in
-        if tree.has("ExclusiveStartBackupArn") {
-            try BackupChecks.checkBackupARN(tree, "ExclusiveStartBackupArn")
+        if tree.hasMember("ExclusiveStartBackupArn") {
+            try BackupRequestValidation.checkBackupARN(tree, "ExclusiveStartBackupArn")
         }
     }
 }

@@ -4,6 +4,6 @@ extension ServiceOperation {
         "of the last 90 days",
         members: "TableArn string(1..1024), MaxResults integer(1..25), NextToken string"
     ) { (tree) throws(ServiceError) in
-        try BackupChecks.checkTableARN(tree)
+        try BackupRequestValidation.checkTableARN(tree)
     }
 }

@@ -6,6 +6,6 @@ extension ServiceOperation {
             TableArn string(1..1024), PageSize integer(1..25), NextToken page(112..1024)
             """
     ) { (tree) throws(ServiceError) in
-        try BackupChecks.checkTableARN(tree)
+        try BackupRequestValidation.checkTableARN(tree)
     }
 }

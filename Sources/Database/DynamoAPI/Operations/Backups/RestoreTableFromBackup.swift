@@ -4,9 +4,9 @@ extension ServiceOperation {
         "also into another region",
         members: """
             TargetTableName! name, BackupArn! string
-            \(BackupChecks.overrides)
+            \(BackupRequestValidation.overrides)
             """
     ) { (tree) throws(ServiceError) in
-        try BackupChecks.checkBackupARN(tree)
+        try BackupRequestValidation.checkBackupARN(tree)
     }
 }

@@ -5,10 +5,10 @@ extension ServiceOperation {
         members: """
             SourceTableArn string(1..1024), SourceTableName name, TargetTableName! name
             UseLatestRestorableTime boolean, RestoreDateTime timestamp
-            \(BackupChecks.overrides)
+            \(BackupRequestValidation.overrides)
             """
     ) { (tree) throws(ServiceError) in
-        switch (tree.string("SourceTableArn"), tree.has("SourceTableName")) {
+        switch (tree.string(named: "SourceTableArn"), tree.hasMember("SourceTableName")) {
         case (nil, true): break
         case (_?, true):
             throw .invalidRequest("Must provide exactly one of: sourceTableArn, sourceTableName")
@@ -17,8 +17,8 @@ extension ServiceOperation {
                 "The parameter 'TableName' is required but was not present in the request"
             )
         case (let arn?, false):
-            guard let parts = BackupChecks.ParsedARN(arn), parts.isTableResource, parts.path.count == 2 else {
-                throw .invalid("sourceTableArn is not a valid ARN")
+            guard let parts = BackupRequestValidation.ParsedARN(arn), parts.isTableResource, parts.path.count == 2 else {
+                throw .invalidParameter("sourceTableArn is not a valid ARN")
             }
             guard parts.isOwnAccount else {
                 throw .validation(
@@ -27,7 +27,7 @@ extension ServiceOperation {
                 )
             }
         }
-        switch (tree.has("RestoreDateTime"), tree.bool("UseLatestRestorableTime") ?? false) {
+        switch (tree.hasMember("RestoreDateTime"), tree.bool(named: "UseLatestRestorableTime") ?? false) {
         case (true, false), (false, true): break
         case (true, true):
             throw .invalidRequest(

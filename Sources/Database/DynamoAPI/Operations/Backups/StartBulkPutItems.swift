@@ -7,11 +7,11 @@ extension ServiceOperation {
             MaxWriteRequestUnits long(1024..), PerformanceTier STANDARD|ACCELERATED
             """
     ) { (tree) throws(ServiceError) in
-        let output = tree.structure("OutputS3Configuration")
-        guard output?.strings("OutputType") != [] else {
+        let output = tree.structure(named: "OutputS3Configuration")
+        guard output?.strings(named: "OutputType") != [] else {
             throw .invalidRequest("OutputS3Configuration.OutputType cannot be empty")
         }
-        guard output?.has("S3Bucket") == true else {
+        guard output?.hasMember("S3Bucket") == true else {
             throw .invalidRequest("OutputS3Configuration.S3Bucket is invalid")
         }
     }

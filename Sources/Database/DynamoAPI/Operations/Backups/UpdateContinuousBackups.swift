@@ -4,9 +4,9 @@ extension ServiceOperation {
         "PITR is set per replica",
         members: "TableName string, PointInTimeRecoverySpecification!"
     ) { (tree) throws(ServiceError) in
-        let specification = tree.structure("PointInTimeRecoverySpecification")
-        if specification?.bool("PointInTimeRecoveryEnabled") == false,
-            specification?.has("RecoveryPeriodInDays") == true
+        let specification = tree.structure(named: "PointInTimeRecoverySpecification")
+        if specification?.bool(named: "PointInTimeRecoveryEnabled") == false,
+            specification?.hasMember("RecoveryPeriodInDays") == true
         {
             throw .invalidRequest(
                 "Cannot specify RecoveryPeriodInDays when disabling point-in-time recovery."

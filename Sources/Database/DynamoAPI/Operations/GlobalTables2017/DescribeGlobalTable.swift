@@ -3,5 +3,5 @@ extension ServiceOperation {
         "DescribeGlobalTable",
         withdrawnNote,
         members: "GlobalTableName! name"
-    ) { (tree) throws(ServiceError) in throw .noGlobalTable(tree, "Global table not found: ") }
+    ) { (tree) throws(ServiceError) in throw .globalTableMissing(tree, "Global table not found: ") }
 }

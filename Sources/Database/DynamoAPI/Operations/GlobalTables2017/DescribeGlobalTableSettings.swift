@@ -3,5 +3,5 @@ extension ServiceOperation {
         "DescribeGlobalTableSettings",
         withdrawnNote,
         members: "GlobalTableName! name"
-    ) { (tree) throws(ServiceError) in throw .noGlobalTable(tree) }
+    ) { (tree) throws(ServiceError) in throw .globalTableMissing(tree) }
 }

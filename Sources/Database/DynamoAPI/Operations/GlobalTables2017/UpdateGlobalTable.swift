@@ -4,8 +4,8 @@ extension ServiceOperation {
         withdrawnNote,
         members: "GlobalTableName! name, ReplicaUpdates! [ReplicaUpdate]"
     ) { (tree) throws(ServiceError) in
-        let updates = tree.structures("ReplicaUpdates") ?? []
-        guard !updates.contains(where: { $0.has("Create") }) else { throw .withdrawn }
-        throw .noGlobalTable(tree, "Global table not found: ")
+        let updates = tree.structures(named: "ReplicaUpdates") ?? []
+        guard !updates.contains(where: { $0.hasMember("Create") }) else { throw .withdrawn }
+        throw .globalTableMissing(tree, "Global table not found: ")
     }
 }

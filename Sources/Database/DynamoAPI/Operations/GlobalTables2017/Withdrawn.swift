@@ -3,13 +3,13 @@
 ///
 /// The messages are those recorded by aws-emulator-evaluation-suite and ack-api-quirks.
 extension ServiceError {
-    static let withdrawn = ServiceError.invalid(
+    static let withdrawn = ServiceError.invalidParameter(
         "DynamoDB global tables version 2017.11.29 is not supported. We recommend using DynamoDB "
             + "global tables version 2019.11.21, instead of version 2017.11.29 (Legacy)."
     )
 
-    static func noGlobalTable(_ tree: RequestTree, _ prefix: String = "") -> ServiceError {
-        let name = tree.string("GlobalTableName") ?? ""
+    static func globalTableMissing(_ tree: ValidatedRequestJSON, _ prefix: String = "") -> ServiceError {
+        let name = tree.string(named: "GlobalTableName") ?? ""
         let text = prefix + "Global table with name: '\(name)' does not exist."
         return ServiceError(.globalTableNotFound, text)
     }

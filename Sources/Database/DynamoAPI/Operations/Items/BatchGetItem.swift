@@ -72,13 +72,13 @@ extension ServiceOperation {
             &reader,
             "BatchGetItemInput",
             JSONTypeMismatch.namespace + "KeysAndAttributes",
-            ReturnOptions(isWrite: false)
+            ReturnMetricsOptions(isWrite: false)
         ) { (reader, table) throws(ServiceError) in
             tables.append(try BatchGetParameters(&reader, table: table))
         }
         var constraints = ConstraintValidator()
-        let (consumed, _) = try members.check("BatchGetItem", &constraints)
-        for table in tables { table.check(&constraints) }
+        let (consumed, _) = try members.checkConstraints("BatchGetItem", &constraints)
+        for table in tables { table.checkConstraints(&constraints) }
         try constraints.throwIfViolated()
         if tables.contains(where: { $0.projection != nil }),
             tables.contains(where: { $0.attributesToGet != nil })
@@ -119,19 +119,19 @@ private struct BatchGetParameters {
         self.table = table
         try reader.beginObject(.valueStructure("KeysAndAttributes"))
         while let name = try reader.nextMember() {
-            let parameter = ItemParameter.named(name, reader.json)
-            if reader.json.isText(name, "Keys") {
+            let parameter = ItemParameter.find(named: name, in: reader.json)
+            if reader.json.stringEquals(name, "Keys") {
                 try self.readKeys(&reader)
             } else if parameter == .consistentRead {
-                self.consistentRead = try reader.bool()
+                self.consistentRead = try reader.readBool()
             } else if parameter == .projectionExpression {
-                self.projection = try reader.bytes()
+                self.projection = try reader.readStringBytes()
             } else if parameter == .expressionAttributeNames {
-                self.names = try BindingsReader.names(&reader)
+                self.names = try ExpressionBindingsReader.readNames(&reader)
             } else if parameter == .attributesToGet {
-                self.attributesToGet = try ItemParameters.attributeNames(&reader)
+                self.attributesToGet = try ItemParameters.readAttributeNames(&reader)
             } else {
-                try reader.skip()
+                try reader.skipValue()
             }
         }
     }
@@ -142,14 +142,14 @@ private struct BatchGetParameters {
         try reader.beginArray(.list)
         while try reader.nextElement() {
             count += 1
-            let (key, problem) = try ItemParameters.attributes(&reader, areKey: true)
+            let (key, problem) = try ItemParameters.readAttributes(&reader, areKey: true)
             if let key { self.keys.append(key) }
             self.problem = self.problem ?? problem
         }
         self.keyCount = count
     }
 
-    func check(_ constraints: inout ConstraintValidator) {
+    func checkConstraints(_ constraints: inout ConstraintValidator) {
         let path = "requestItems.\(self.table).member."
         let hidden = "RequestItems.\(self.table).member.Keys"
         if let count = self.keyCount {
@@ -168,7 +168,7 @@ private struct BatchGetParameters {
                 "ExpressionAttributeNames can only be specified when using expressions"
             )
         }
-        if let problem = self.problem { throw problem.error(.plain) }
+        if let problem = self.problem { throw problem.makeError(.plain) }
         try ItemParameters.checkDistinct(self.attributesToGet, .plain)
         for index in self.keys.indices.dropFirst()
         where self.keys[..<index].contains(self.keys[index]) {
@@ -184,36 +184,36 @@ private struct BatchGetParameters {
 }
 
 extension JSONWriter {
-    mutating func write(_ response: BatchGetItemResponse) {
+    mutating func writeBatchGetResponse(_ response: BatchGetItemResponse) {
         self.beginObject("Responses")
         for result in response.results {
-            self.name(result.table)
+            self.writeName(result.table)
             self.beginArray()
-            for item in result.items { self.item(item) }
+            for item in result.items { self.writeItem(item) }
             self.endArray()
         }
         self.endObject()
         self.beginObject("UnprocessedKeys")
-        for table in response.unprocessed { self.write(table) }
+        for table in response.unprocessed { self.writeBatchGetTable(table) }
         self.endObject()
-        self.write(response.consumed)
+        self.writeConsumedCapacities(response.consumed)
     }
 
     /// A member of `RequestItems` or `UnprocessedKeys`.
-    public mutating func write(_ table: BatchGetTable) {
-        self.name(table.table)
+    public mutating func writeBatchGetTable(_ table: BatchGetTable) {
+        self.writeName(table.table)
         self.beginObject()
-        self.array("Keys", table.keys) { $0.item($1) }
-        if let isConsistent = table.consistentRead { self.member("ConsistentRead", isConsistent) }
-        if let projection = table.projection { self.member("ProjectionExpression", projection) }
+        self.writeArray("Keys", table.keys) { $0.writeItem($1) }
+        if let isConsistent = table.consistentRead { self.writeMember("ConsistentRead", isConsistent) }
+        if let projection = table.projection { self.writeMember("ProjectionExpression", projection) }
         if let attributes = table.attributesToGet {
-            self.array("AttributesToGet", attributes) { $0.string($1) }
+            self.writeArray("AttributesToGet", attributes) { $0.writeString($1) }
         }
         if let names = table.bindings.names {
             self.beginObject("ExpressionAttributeNames")
             for binding in names {
-                binding.placeholder.withUnsafeBytes { self.name($0) }
-                self.string(binding.name)
+                binding.placeholder.withUnsafeBytes { self.writeName($0) }
+                self.writeString(binding.name)
             }
             self.endObject()
         }

@@ -41,12 +41,12 @@ public struct BatchWriteItemResponse: Equatable, Sendable {
     public var unprocessed: [BatchWriteTable]
     public var consumed: [ConsumedCapacity]
     /// The item collection sizes of tables with local indexes, if requested.
-    public var collections: [TableCollections]
+    public var collections: [TableItemCollectionSizes]
 
     public init(
         unprocessed: [BatchWriteTable] = [],
         consumed: [ConsumedCapacity] = [],
-        collections: [TableCollections] = []
+        collections: [TableItemCollectionSizes] = []
     ) {
         self.unprocessed = unprocessed
         self.consumed = consumed
@@ -69,7 +69,7 @@ extension ServiceOperation {
             &reader,
             "BatchWriteItemInput",
             "java.util.List<\(JSONTypeMismatch.namespace)WriteRequest>",
-            ReturnOptions(isWrite: true)
+            ReturnMetricsOptions(isWrite: true)
         ) { (reader, table) throws(ServiceError) in
             var writes = BatchWriteTable(table: table, writes: [])
             try reader.beginArray(.list)
@@ -87,7 +87,7 @@ extension ServiceOperation {
             tables.append(writes)
         }
         var constraints = ConstraintValidator()
-        let (consumed, returnsSizes) = try members.check("BatchWriteItem", &constraints)
+        let (consumed, returnsSizes) = try members.checkConstraints("BatchWriteItem", &constraints)
         if hasBadCount {
             constraints.addViolation(
                 members.shown,
@@ -118,19 +118,19 @@ private struct BatchWriteEntry {
 
     init(_ reader: inout RequestReader) throws(ServiceError) {
         let notOne = ServiceError.validation(AttributeReader.severalTypes)
-        guard try reader.isPresent() else {
+        guard try reader.hasNonNullValue() else {
             self.problem = notOne
             return
         }
         var count = 0
         try reader.beginObject(.valueStructure("WriteRequest"))
         while let name = try reader.nextMember() {
-            if reader.json.isText(name, "PutRequest") {
-                try self.readWriteRequest(&reader, "PutRequest", "Item") { .put($0) }
-            } else if reader.json.isText(name, "DeleteRequest") {
-                try self.readWriteRequest(&reader, "DeleteRequest", "Key") { .delete(key: $0) }
+            if reader.json.stringEquals(name, "PutRequest") {
+                try self.readWriteRequest(&reader, shape: "PutRequest", member: "Item") { .put($0) }
+            } else if reader.json.stringEquals(name, "DeleteRequest") {
+                try self.readWriteRequest(&reader, shape: "DeleteRequest", member: "Key") { .delete(key: $0) }
             } else {
-                try reader.skip()
+                try reader.skipValue()
                 continue
             }
             count += 1
@@ -141,21 +141,21 @@ private struct BatchWriteEntry {
     /// Reads the one map that a write request holds.
     private mutating func readWriteRequest(
         _ reader: inout RequestReader,
-        _ shape: String,
-        _ member: StaticString,
-        _ write: (Item) -> BatchWrite
+        shape: String,
+        member: StaticString,
+        makeWrite write: (Item) -> BatchWrite
     ) throws(ServiceError) {
         var isThere = false
         try reader.beginObject(.fieldStructure(shape))
         while let name = try reader.nextMember() {
-            guard reader.json.isText(name, member) else {
-                try reader.skip()
+            guard reader.json.stringEquals(name, member) else {
+                try reader.skipValue()
                 continue
             }
             guard !isThere else { throw reader.duplicateMemberError() }
             isThere = true
-            let (item, problem) = try ItemParameters.attributes(&reader)
-            self.problem = self.problem ?? problem?.error(.plain)
+            let (item, problem) = try ItemParameters.readAttributes(&reader)
+            self.problem = self.problem ?? problem?.makeError(.plain)
             guard let item, self.problem == nil else { continue }
             let found = write(item)
             if case .put = found, item.isTooLarge {
@@ -165,23 +165,23 @@ private struct BatchWriteEntry {
             }
         }
         if !isThere {
-            self.missing.append(ConstraintValidator.path(shape) + "." + ConstraintValidator.path("\(member)"))
+            self.missing.append(ConstraintValidator.memberPath(shape) + "." + ConstraintValidator.memberPath("\(member)"))
         }
     }
 }
 
 extension JSONWriter {
-    mutating func write(_ response: BatchWriteItemResponse) {
+    mutating func writeBatchWriteResponse(_ response: BatchWriteItemResponse) {
         self.beginObject("UnprocessedItems")
-        for table in response.unprocessed { self.write(table) }
+        for table in response.unprocessed { self.writeBatchWriteTable(table) }
         self.endObject()
-        self.write(response.consumed)
-        self.write(response.collections)
+        self.writeConsumedCapacities(response.consumed)
+        self.writeCollectionMetrics(response.collections)
     }
 
     /// A member of `RequestItems` or `UnprocessedItems`.
-    public mutating func write(_ table: BatchWriteTable) {
-        self.name(table.table)
+    public mutating func writeBatchWriteTable(_ table: BatchWriteTable) {
+        self.writeName(table.table)
         self.beginArray()
         for write in table.writes {
             self.beginObject()

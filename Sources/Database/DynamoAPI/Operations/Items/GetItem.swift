@@ -48,7 +48,7 @@ extension ServiceOperation {
         .reads
     ) { (reader) throws(ServiceError) in
         let parameters = try ItemParameters(request: "GetItemInput", &reader, members)
-        if let table = parameters.table(ifOnlyWith: .key) {
+        if let table = parameters.fastPathTableName(requiring: .key) {
             var request = GetItemRequest(table: table, key: try parameters.checkedKey())
             request.consistentRead = parameters.consistentRead
             return .getItem(request)
@@ -67,8 +67,8 @@ extension ServiceOperation {
 }
 
 extension JSONWriter {
-    mutating func write(_ response: GetItemResponse) {
+    mutating func writeGetItemResponse(_ response: GetItemResponse) {
         if let item = response.item { self.member("Item", item) }
-        self.write(response.consumed)
+        self.writeConsumedCapacity(response.consumed)
     }
 }

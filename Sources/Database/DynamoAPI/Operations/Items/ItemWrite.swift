@@ -101,18 +101,18 @@ extension ItemWrite {
         var members = Self.members
         members.insert(subject)
         let parameters = try ItemParameters(request: shape, &reader, members, .counted)
-        func checkedSubject() throws(ServiceError) -> Item {
+        func checkedItemOrKey() throws(ServiceError) -> Item {
             subject == .item ? try parameters.checkedItem() : try parameters.checkedKey()
         }
-        if let table = parameters.table(ifOnlyWith: subject) {
-            return .write(ItemWrite(table: table, action: action(try checkedSubject())))
+        if let table = parameters.fastPathTableName(requiring: subject) {
+            return .write(ItemWrite(table: table, action: action(try checkedItemOrKey())))
         }
         let options = try parameters.checkWrite(requiring: subject)
         try parameters.checkExpressions(
             [.conditionExpression],
             legacy: [.expected, .conditionalOperator]
         )
-        let item = try checkedSubject()
+        let item = try checkedItemOrKey()
         guard options.returnValues == .none || options.returnValues == .allOld else {
             throw .singleViolation("ReturnValues can only be ALL_OLD or NONE")
         }
@@ -134,8 +134,8 @@ extension ItemParameters {
         requiring required: ItemParameter,
         stopsEarly: Bool = false
     ) throws(ServiceError) -> ItemWriteOptions {
-        guard self.present.contains(required) else { throw self.missingSubjectError(required) }
-        try self.checkTable()
+        guard self.present.contains(required) else { throw self.missingItemOrKeyError(required) }
+        try self.checkTableName()
         var options = ItemWriteOptions()
         // Fast path: most writes have no options.
         guard !self.present.isDisjoint(with: Self.options) || self.legacy != nil else {
@@ -143,14 +143,14 @@ extension ItemParameters {
         }
         var constraints = ConstraintValidator()
         let capacity = { (constraints: inout ConstraintValidator) in
-            constraints.choice(
+            constraints.parseEnum(
                 self.consumedCapacity,
                 of: APIEnums.consumedCapacity,
                 at: "returnConsumedCapacity"
             )
         }
         let early = stopsEarly ? nil : capacity(&constraints)
-        if let choice = constraints.choice(
+        if let choice = constraints.parseEnum(
             self.returnValues,
             of: APIEnums.returnValues,
             message: "Failed to satisfy constraint: Member must satisfy enum value set: "
@@ -164,20 +164,20 @@ extension ItemParameters {
         // DynamoDB reports this violation without the error count prefix.
         if stopsEarly { try constraints.throwFirstViolation() }
         options.returnsCollectionSize =
-            constraints.choice(
+            constraints.parseEnum(
                 self.collectionMetrics,
                 of: APIEnums.collectionMetrics,
                 message: "ReturnItemCollectionMetrics can only be SIZE or NONE"
             ) ?? false
         if stopsEarly { try constraints.throwIfViolated() }
         options.returnsItemOnConditionFailure =
-            constraints.choice(
+            constraints.parseEnum(
                 self.onConditionFailure,
                 of: APIEnums.onConditionFailure,
                 at: "returnValuesOnConditionCheckFailure"
             ) ?? false
         self.legacy?.checkOperator(&constraints)
-        self.legacy?.check(&constraints)
+        self.legacy?.checkWriteConstraints(&constraints)
         try constraints.throwIfViolated()
         return options
     }
@@ -192,16 +192,16 @@ extension ItemParameters {
     func addingCondition(_ options: ItemWriteOptions) throws(ServiceError) -> ItemWriteOptions {
         var options = options
         if self.legacy != nil { options.expected = try self.checkedExpectations() }
-        if self.valuesProblem != nil { try self.checkValues() }
+        if self.valuesProblem != nil { try self.checkExpressionValues() }
         options.condition = self.condition
         options.bindings = self.bindings
         return options
     }
 
     /// Validates the table name, whose errors take precedence over later checks.
-    private func checkTable() throws(ServiceError) {
-        if let table = self.table, RequestedTable.isValidName(table) { return }
-        try ConstraintValidator.checkTableLength(self.table)
+    private func checkTableName() throws(ServiceError) {
+        if let table = self.table, TableNameParser.isValidName(table) { return }
+        try ConstraintValidator.checkTableNameNotEmpty(self.table)
         var constraints = ConstraintValidator()
         constraints.checkNotNull(self.table != nil, at: "tableName")
         constraints.checkName(self.table, at: "tableName")
@@ -211,9 +211,9 @@ extension ItemParameters {
     /// Returns the error for a write without its item or key.
     ///
     /// DynamoDB then lists all model violations, in an order and wording that it uses nowhere else.
-    private func missingSubjectError(_ required: ItemParameter) -> ServiceError {
+    private func missingItemOrKeyError(_ required: ItemParameter) -> ServiceError {
         var constraints = ConstraintValidator()
-        _ = constraints.choice(
+        _ = constraints.parseEnum(
             self.consumedCapacity,
             of: APIEnums.consumedCapacity,
             at: "returnConsumedCapacity"
@@ -224,19 +224,19 @@ extension ItemParameters {
         } else {
             constraints.checkName(self.table, at: "tableName")
         }
-        _ = constraints.choice(self.returnValues, of: APIEnums.returnValues, at: "returnValues")
-        constraints.checkNotNull(false, at: ConstraintValidator.path("\(required.name)"))
+        _ = constraints.parseEnum(self.returnValues, of: APIEnums.returnValues, at: "returnValues")
+        constraints.checkNotNull(false, at: ConstraintValidator.memberPath("\(required.name)"))
         return constraints.rejection
     }
 }
 
 extension JSONWriter {
-    mutating func write(_ response: ItemChangedResponse) {
+    mutating func writeItemChangedResponse(_ response: ItemChangedResponse) {
         if let attributes = response.attributes { self.member("Attributes", attributes) }
-        self.write(response.consumed)
+        self.writeConsumedCapacity(response.consumed)
         if let collection = response.collection {
-            self.name("ItemCollectionMetrics")
-            self.writeObject(collection)
+            self.writeName("ItemCollectionMetrics")
+            self.writeCollectionSize(collection)
         }
     }
 }

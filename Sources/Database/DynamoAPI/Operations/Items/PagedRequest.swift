@@ -16,7 +16,7 @@ protocol PagedRequest {
 }
 
 extension PagedRequest {
-    mutating func apply(_ parameters: ItemParameters, checked: ItemParameters.ValidatedRead) {
+    mutating func applyParameters(_ parameters: ItemParameters, checked: ItemParameters.ValidatedRead) {
         self.index = parameters.index
         self.filter = parameters.filter
         self.projection = parameters.projection
@@ -63,11 +63,11 @@ public struct PageResponse: Equatable, Sendable {
 }
 
 extension JSONWriter {
-    mutating func write(_ page: PageResponse) {
-        if let items = page.items { self.array("Items", items) { $0.item($1) } }
-        self.member("Count", page.count)
-        self.member("ScannedCount", page.scannedCount)
+    mutating func writePageResponse(_ page: PageResponse) {
+        if let items = page.items { self.writeArray("Items", items) { $0.writeItem($1) } }
+        self.writeMember("Count", page.count)
+        self.writeMember("ScannedCount", page.scannedCount)
         if let key = page.lastEvaluatedKey { self.member("LastEvaluatedKey", key) }
-        self.write(page.consumed)
+        self.writeConsumedCapacity(page.consumed)
     }
 }

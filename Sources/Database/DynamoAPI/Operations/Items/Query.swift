@@ -60,11 +60,11 @@ extension ServiceOperation {
                     + "in the request."
             )
         }
-        try parameters.checkValues()
+        try parameters.checkExpressionValues()
         request.keyConditions = try parameters.checkedKeyConditions()
         try parameters.checkSelect(checked.select)
         request.scansForward = parameters.scansForward
-        request.apply(parameters, checked: checked)
+        request.applyParameters(parameters, checked: checked)
         return .query(request)
     }
 }

@@ -23,7 +23,7 @@ public struct ScanRequest: PagedRequest, Equatable, Sendable {
     public init(table: String) { self.table = table }
 }
 
-/// The part of a parallel scan: `JournalSegment` of `TotalSegments`.
+/// One segment of a parallel scan.
 public struct ScanSegment: Equatable, Sendable {
     /// `0..<total`.
     public var index: Int
@@ -36,7 +36,7 @@ public struct ScanSegment: Equatable, Sendable {
     }
 
     /// The segment's first and last token, when the hash ring is divided into `total` equal parts.
-    public var tokens: (first: Token, last: Token) {
+    public var tokens: (first: HashToken, last: HashToken) {
         guard self.total > 1 else { return (0, .max) }
         let total = UInt64(self.total)
         let index = UInt64(self.index)
@@ -72,9 +72,9 @@ extension ServiceOperation {
         request.scanFilter = try parameters.checkedFilter()
         try parameters.checkStartKey()
         request.segment = try parameters.scanSegment()
-        try parameters.checkValues()
+        try parameters.checkExpressionValues()
         try parameters.checkSelect(checked.select)
-        request.apply(parameters, checked: checked)
+        request.applyParameters(parameters, checked: checked)
         return .scan(request)
     }
 }

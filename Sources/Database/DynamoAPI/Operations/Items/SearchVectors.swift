@@ -23,11 +23,11 @@ public struct SearchVectorsRequest: Equatable, Sendable {
     }
 
     /// Parses the request's expressions.
-    public func expressions() throws(ServiceError) -> (SearchCondition, ProjectionExpression?) {
+    public func parseExpressions() throws(ServiceError) -> (SearchCondition, ProjectionExpression?) {
         do throws(ExpressionError) {
-            var names = try Substitutions(self.bindings)
+            var names = try ExpressionPlaceholders(self.bindings)
             let condition = try SearchCondition(parsing: self.condition, &names)
-            let projection = try names.projection(self.projection, nil)
+            let projection = try names.parseProjection(self.projection, legacy: nil)
             try names.requireAllUsed()
             return (condition, projection)
         } catch {
@@ -65,34 +65,34 @@ private struct SearchParameters {
             let name = String(decoding: reader.json.bytes(of: member), as: UTF8.self)
             switch name {
             case "TableName":
-                let text = try reader.string()
-                try RequestedTable.checkItemARN(text, in: reader.region)
-                self.table = RequestedTable.name(text)
-            case "IndexName": self.index = try reader.string()
-            case "SearchVector": self.vector = try Self.floats(&reader)
-            case "TopK": self.topK = try reader.integer()
-            case "SearchConditionExpression": self.condition = try reader.bytes()
-            case "ProjectionExpression": self.projection = try reader.bytes()
-            case "ExpressionAttributeNames": self.bindings.names = try BindingsReader.names(&reader)
+                let text = try reader.readString()
+                try TableNameParser.checkItemARN(text, in: reader.region)
+                self.table = TableNameParser.tableName(from: text)
+            case "IndexName": self.index = try reader.readString()
+            case "SearchVector": self.vector = try Self.readVector(&reader)
+            case "TopK": self.topK = try reader.readInteger()
+            case "SearchConditionExpression": self.condition = try reader.readStringBytes()
+            case "ProjectionExpression": self.projection = try reader.readStringBytes()
+            case "ExpressionAttributeNames": self.bindings.names = try ExpressionBindingsReader.readNames(&reader)
             case "ExpressionAttributeValues":
-                let (values, error) = try BindingsReader.values(&reader)
+                let (values, error) = try ExpressionBindingsReader.readValues(&reader)
                 (self.bindings.values, self.valuesError) = (values, error)
-            case "ReturnConsumedCapacity": self.capacity = try reader.string()
+            case "ReturnConsumedCapacity": self.capacity = try reader.readString()
             default:
-                try reader.skip()
+                try reader.skipValue()
                 continue
             }
             guard seen.insert(name).inserted else { throw reader.duplicateMemberError() }
         }
-        try reader.finish()
+        try reader.expectEnd()
     }
 
-    private static func floats(_ reader: inout RequestReader) throws(ServiceError) -> [Float?] {
+    private static func readVector(_ reader: inout RequestReader) throws(ServiceError) -> [Float?] {
         var floats: [Float?] = []
         var attributes = AttributeReader(reader.style)
         try reader.beginArray(.list)
         while try reader.nextElement() {
-            if case .number(let number)? = try attributes.value(&reader) {
+            if case .number(let number)? = try attributes.readValue(&reader) {
                 floats.append(number.float)
             } else {
                 floats.append(nil)
@@ -102,9 +102,9 @@ private struct SearchParameters {
     }
 
     func validated() throws(ServiceError) -> SearchVectorsRequest {
-        try ConstraintValidator.checkTableLength(self.table)
+        try ConstraintValidator.checkTableNameNotEmpty(self.table)
         var constraints = ConstraintValidator()
-        let capacity = constraints.choice(
+        let capacity = constraints.parseEnum(
             self.capacity,
             of: APIEnums.consumedCapacity,
             at: "returnConsumedCapacity"
@@ -169,13 +169,13 @@ extension OperationResponse {
         requestBytes: Int?
     ) -> OperationResponse {
         .preencoded { writer in
-            writer.objects("SearchResults", results) { writer, result in
+            writer.writeObjectArray("SearchResults", results) { writer, result in
                 writer.member("Item", result.item)
-                writer.member("Score", number: result.score.description)
+                writer.writeMember("Score", number: result.score.description)
             }
             guard let requestBytes else { return }
             writer.beginObject("ConsumedCapacity")
-            writer.member("VectorSearchRequestBytes", number: "\(requestBytes).0")
+            writer.writeMember("VectorSearchRequestBytes", number: "\(requestBytes).0")
             writer.endObject()
         }
     }

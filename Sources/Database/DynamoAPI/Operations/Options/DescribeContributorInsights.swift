@@ -24,33 +24,33 @@ extension ServiceOperation {
         "names the rules that CloudWatch reports on",
         members: "TableName string, IndexName name"
     ) { tree in
-        .table(.option(.describeInsights(table: tree.table, index: tree.string("IndexName"))))
+        .table(.option(.describeInsights(table: tree.table, index: tree.string(named: "IndexName"))))
     }
 }
 
 extension OperationResponse {
-    public static func insights(_ insights: InsightsDescription) -> OperationResponse {
+    public static func contributorInsights(_ insights: InsightsDescription) -> OperationResponse {
         .preencoded { writer in
-            writer.write(summary: insights)
+            writer.writeInsightsSummary(insights)
             if !insights.rules.isEmpty {
-                writer.array("ContributorInsightsRuleList", insights.rules) { $0.string($1) }
+                writer.writeArray("ContributorInsightsRuleList", insights.rules) { $0.writeString($1) }
             }
             if let time = insights.changedAt {
-                writer.member("LastUpdateDateTime", number: TimestampFormat.seconds(time))
+                writer.writeMember("LastUpdateDateTime", number: TimestampFormat.formatEpochSeconds(time))
             }
         }
     }
 }
 
 extension JSONWriter {
-    mutating func write(summary insights: InsightsDescription) {
-        self.member("TableName", insights.table)
-        if let index = insights.index { self.member("IndexName", index) }
+    mutating func writeInsightsSummary(_ insights: InsightsDescription) {
+        self.writeMember("TableName", insights.table)
+        if let index = insights.index { self.writeMember("IndexName", index) }
         let status =
             (insights.isEnabled ? "ENABL" : "DISABL") + (insights.isChanging ? "ING" : "ED")
-        self.member("ContributorInsightsStatus", status)
+        self.writeMember("ContributorInsightsStatus", status)
         if let mode = insights.mode {
-            self.member("ContributorInsightsMode", APIEnums.insightsMode.name(of: mode))
+            self.writeMember("ContributorInsightsMode", APIEnums.insightsMode.name(of: mode))
         }
     }
 }

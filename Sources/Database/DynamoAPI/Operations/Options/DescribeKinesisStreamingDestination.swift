@@ -15,11 +15,11 @@ extension OperationResponse {
         table: String
     ) -> OperationResponse {
         .preencoded { writer in
-            writer.member("TableName", table)
-            writer.objects("KinesisDataStreamDestinations", destinations) { writer, destination in
-                writer.member("StreamArn", destination.stream)
-                writer.member("DestinationStatus", destination.status.name)
-                writer.write(destination.precision)
+            writer.writeMember("TableName", table)
+            writer.writeObjectArray("KinesisDataStreamDestinations", destinations) { writer, destination in
+                writer.writeMember("StreamArn", destination.stream)
+                writer.writeMember("DestinationStatus", destination.status.name)
+                writer.writeTimestampPrecision(destination.precision)
             }
         }
     }

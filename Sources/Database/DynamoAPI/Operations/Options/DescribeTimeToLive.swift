@@ -13,9 +13,9 @@ extension OperationResponse {
     public static func timeToLive(_ timeToLive: TimeToLive?) -> OperationResponse {
         .preencoded { writer in
             writer.beginObject("TimeToLiveDescription")
-            writer.member("TimeToLiveStatus", (timeToLive?.status ?? .disabled).name)
+            writer.writeMember("TimeToLiveStatus", (timeToLive?.status ?? .disabled).name)
             if let timeToLive, timeToLive.status != .disabled {
-                writer.member("AttributeName", timeToLive.attribute)
+                writer.writeMember("AttributeName", timeToLive.attribute)
             }
             writer.endObject()
         }

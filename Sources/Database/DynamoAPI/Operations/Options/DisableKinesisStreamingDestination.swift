@@ -7,6 +7,6 @@ extension ServiceOperation {
             """,
         shape: "KinesisStreamingDestinationInput"
     ) { tree in
-        tree.kinesisChange(.disable(tree.kinesisPrecision("EnableKinesisStreamingConfiguration")))
+        tree.makeKinesisOperation(.disable(tree.readKinesisPrecision("EnableKinesisStreamingConfiguration")))
     }
 }

@@ -12,10 +12,10 @@ extension ServiceOperation {
 
 extension OperationResponse {
     /// Returns a response with a policy's text and revision, omitting whichever is nil.
-    public static func policy(text: String? = nil, revision: UInt64?) -> OperationResponse {
+    public static func resourcePolicy(text: String? = nil, revision: UInt64?) -> OperationResponse {
         .preencoded { writer in
-            if let text { writer.member("Policy", text) }
-            if let revision { writer.member("RevisionId", String(revision)) }
+            if let text { writer.writeMember("Policy", text) }
+            if let revision { writer.writeMember("RevisionId", String(revision)) }
         }
     }
 }

@@ -19,19 +19,19 @@ extension ServiceOperation {
         isTableOptional: true
     ) { tree in
         let request = ListInsightsRequest(
-            table: tree.has("TableName") ? tree.table : nil,
-            after: tree.string("NextToken"),
-            limit: tree.integer("MaxResults").flatMap { $0 > 0 ? $0 : nil } ?? 100
+            table: tree.hasMember("TableName") ? tree.table : nil,
+            after: tree.string(named: "NextToken"),
+            limit: tree.integer(named: "MaxResults").flatMap { $0 > 0 ? $0 : nil } ?? 100
         )
         return .table(.option(.listInsights(request)))
     }
 }
 
 extension OperationResponse {
-    public static func insights(_ page: [InsightsDescription], next: String?) -> OperationResponse {
+    public static func contributorInsightsPage(_ page: [InsightsDescription], next: String?) -> OperationResponse {
         .preencoded { writer in
-            writer.objects("ContributorInsightsSummaries", page) { $0.write(summary: $1) }
-            if let next { writer.member("NextToken", next) }
+            writer.writeObjectArray("ContributorInsightsSummaries", page) { $0.writeInsightsSummary($1) }
+            if let next { writer.writeMember("NextToken", next) }
         }
     }
 }

@@ -7,18 +7,18 @@ extension ServiceOperation {
         "tables only",
         members: "ResourceArn! string(1..1283), NextToken string"
     ) { (tree) throws(ServiceError) in
-        .table(.option(.listTags(try DynamoResourceARN(tree), after: tree.string("NextToken"))))
+        .table(.option(.listTags(try DynamoResourceARN(tree), after: tree.string(named: "NextToken"))))
     }
 }
 
 extension OperationResponse {
-    public static func tags(_ tags: [Tag], next: String?) -> OperationResponse {
+    public static func tagPage(_ tags: [Tag], next: String?) -> OperationResponse {
         .preencoded { writer in
-            writer.objects("Tags", tags) { writer, tag in
-                writer.member("Key", tag.key)
-                writer.member("Value", tag.value)
+            writer.writeObjectArray("Tags", tags) { writer, tag in
+                writer.writeMember("Key", tag.key)
+                writer.writeMember("Value", tag.value)
             }
-            if let next { writer.member("NextToken", next) }
+            if let next { writer.writeMember("NextToken", next) }
         }
     }
 }

@@ -20,25 +20,25 @@ extension ServiceOperation {
         members: "TableName string, Notes! [AutoScalingNote](0..1024)",
         isSupervisorOnly: true
     ) { tree in
-        let summaries = (tree.structures("Notes") ?? []).map { AutoScalingSummary($0) }
+        let summaries = (tree.structures(named: "Notes") ?? []).map { AutoScalingSummary($0) }
         return .table(.option(.setAutoScaling(table: tree.table, summaries)))
     }
 }
 
 extension AutoScalingSummary {
-    fileprivate init(_ tree: RequestTree) {
-        let number = { (name: String) in tree.integer(name).map { UInt64($0) } }
+    fileprivate init(_ tree: ValidatedRequestJSON) {
+        let number = { (name: String) in tree.integer(named: name).map { UInt64($0) } }
         var settings = ScalingSettings(
-            region: tree.string("RegionName") ?? "",
-            isWrite: tree.bool("IsOfWrites") ?? false,
-            policy: tree.string("PolicyName") ?? ""
+            region: tree.string(named: "RegionName") ?? "",
+            isWrite: tree.bool(named: "IsOfWrites") ?? false,
+            policy: tree.string(named: "PolicyName") ?? ""
         )
         settings.unitsMin = number("MinimumUnits") ?? 0
         settings.unitsMax = number("MaximumUnits") ?? 0
         settings.targetHundredths = number("TargetHundredths") ?? 0
         settings.scaleInCooldown = number("ScaleInCooldown")
         settings.scaleOutCooldown = number("ScaleOutCooldown")
-        settings.isScaleInDisabled = tree.bool("DisableScaleIn") ?? false
-        self.init(index: tree.string("IndexName"), settings)
+        settings.isScaleInDisabled = tree.bool(named: "DisableScaleIn") ?? false
+        self.init(index: tree.string(named: "IndexName"), settings)
     }
 }

@@ -8,11 +8,11 @@ extension ServiceOperation {
             """
     ) { (tree) throws(ServiceError) in
         let resource = try DynamoResourceARN(policyOf: tree)
-        let text = tree.string("Policy") ?? ""
+        let text = tree.string(named: "Policy") ?? ""
         let policy = TableOptionOperation.putPolicy(
             resource,
-            text: try ResourcePolicyText.validated(text, isForStream: resource.subresource != nil),
-            expected: tree.string("ExpectedRevisionId")
+            text: try ResourcePolicyValidator.validated(text, isForStream: resource.subresource != nil),
+            expected: tree.string(named: "ExpectedRevisionId")
         )
         return .table(.option(policy))
     }

@@ -9,7 +9,7 @@ public enum TableOptionOperation: Equatable, Sendable {
     case deletePolicy(DynamoResourceARN, expected: String?)
     case updateTimeToLive(table: String, attribute: [UInt8], isEnabled: Bool)
     case describeTimeToLive(table: String)
-    case changeKinesis(KinesisChange, table: String, stream: String)
+    case changeKinesis(KinesisDestinationChange, table: String, stream: String)
     case describeKinesis(table: String)
     /// Enables Contributor Insights, or disables them if `mode` is nil.
     case updateInsights(table: String, index: String?, mode: InsightsMode?)

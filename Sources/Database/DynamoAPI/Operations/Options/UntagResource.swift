@@ -6,7 +6,7 @@ extension ServiceOperation {
     ) { (tree) throws(ServiceError) in
         let resource = try DynamoResourceARN(tree)
         var keys: [String] = []
-        for key in tree.strings("TagKeys") ?? [] { keys.append(try Tag.checkedKey(key)) }
+        for key in tree.strings(named: "TagKeys") ?? [] { keys.append(try Tag.checkedKey(key)) }
         guard !keys.isEmpty else {
             throw .validation("Atleast one Tag Key needs to be provided as Input.")
         }

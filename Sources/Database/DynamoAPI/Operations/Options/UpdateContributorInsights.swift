@@ -9,11 +9,11 @@ extension ServiceOperation {
             ContributorInsightsMode \(APIEnums.insightsMode.alternatives)
             """
     ) { tree in
-        let mode = tree.choice("ContributorInsightsMode", of: APIEnums.insightsMode)
-        let isEnabled = tree.string("ContributorInsightsAction") == "ENABLE"
+        let mode = tree.enumValue(named: "ContributorInsightsMode", of: APIEnums.insightsMode)
+        let isEnabled = tree.string(named: "ContributorInsightsAction") == "ENABLE"
         let change = TableOptionOperation.updateInsights(
             table: tree.table,
-            index: tree.string("IndexName"),
+            index: tree.string(named: "IndexName"),
             mode: isEnabled ? mode ?? .accessedAndThrottledKeys : nil
         )
         return .table(.option(change))
@@ -22,6 +22,6 @@ extension ServiceOperation {
 
 extension OperationResponse {
     public static func insightsChanged(_ insights: InsightsDescription) -> OperationResponse {
-        .preencoded { $0.write(summary: insights) }
+        .preencoded { $0.writeInsightsSummary(insights) }
     }
 }

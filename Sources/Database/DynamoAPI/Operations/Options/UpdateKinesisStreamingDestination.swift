@@ -6,6 +6,6 @@ extension ServiceOperation {
             TableName string, StreamArn! string(37..1024), UpdateKinesisStreamingConfiguration
             """
     ) { tree in
-        tree.kinesisChange(.update(tree.kinesisPrecision("UpdateKinesisStreamingConfiguration")))
+        tree.makeKinesisOperation(.update(tree.readKinesisPrecision("UpdateKinesisStreamingConfiguration")))
     }
 }

@@ -7,11 +7,11 @@ extension ServiceOperation {
         "leaders sweep; see `ttl-sweep`",
         members: "TableName string, TimeToLiveSpecification!"
     ) { tree in
-        let specification = tree.structure("TimeToLiveSpecification")
+        let specification = tree.structure(named: "TimeToLiveSpecification")
         let change = TableOptionOperation.updateTimeToLive(
             table: tree.table,
-            attribute: Array((specification?.string("AttributeName") ?? "").utf8),
-            isEnabled: specification?.bool("Enabled") ?? false
+            attribute: Array((specification?.string(named: "AttributeName") ?? "").utf8),
+            isEnabled: specification?.bool(named: "Enabled") ?? false
         )
         return .table(.option(change))
     }
@@ -24,8 +24,8 @@ extension OperationResponse {
     ) -> OperationResponse {
         .preencoded { writer in
             writer.beginObject("TimeToLiveSpecification")
-            writer.member("Enabled", isEnabled)
-            writer.member("AttributeName", attribute)
+            writer.writeMember("Enabled", isEnabled)
+            writer.writeMember("AttributeName", attribute)
             writer.endObject()
         }
     }

@@ -9,26 +9,26 @@ extension ServiceOperation {
         allowedBy: statementPermissions
     ) { (reader) throws(ServiceError) in
         var statements: StatementList?
-        var options = ReturnOptions(isWrite: false)
+        var options = ReturnMetricsOptions(isWrite: false)
         try reader.beginObject(.valueStructure("BatchExecuteStatementInput"))
         while let name = try reader.nextMember() {
-            if reader.json.isText(name, "Statements") {
+            if reader.json.stringEquals(name, "Statements") {
                 guard statements == nil else { throw reader.duplicateMemberError() }
                 statements = try StatementList(&reader, "BatchStatementRequest")
             } else {
-                try options.read(name, &reader)
+                try options.readOrSkipMember(name, &reader)
             }
         }
-        try reader.finish()
+        try reader.expectEnd()
         var constraints = ConstraintValidator()
         constraints.checkNotNull(statements != nil, at: "statements")
-        statements?.check(
+        statements?.checkConstraints(
             at: "statements",
             1...StatementBatch.statementsMax,
             showsConsistency: true,
             &constraints
         )
-        let (consumed, _) = options.check(&constraints)
+        let (consumed, _) = options.validatedOptions(&constraints)
         try constraints.throwIfViolated()
         var batch = StatementBatch(members: statements?.members ?? [])
         batch.returnConsumedCapacity = consumed
@@ -51,19 +51,19 @@ struct StatementList {
         while try reader.nextElement() {
             self.count += 1
             guard self.count <= Self.keptMax else {
-                try reader.skip()
+                try reader.skipValue()
                 continue
             }
             var statement = StatementParameters()
             try reader.beginObject(.valueStructure(shape))
             while let name = try reader.nextMember() {
-                if try !statement.read(name, &reader) { try reader.skip() }
+                if try !statement.readMember(name, &reader) { try reader.skipValue() }
             }
             self.statements.append(statement)
         }
     }
 
-    func check(
+    func checkConstraints(
         at path: String,
         _ range: ClosedRange<Int>,
         showsConsistency: Bool,
@@ -80,9 +80,9 @@ struct StatementList {
             at: path
         )
         for (index, statement) in self.statements.enumerated() {
-            statement.check(at: "\(path).\(index + 1).member.", &constraints)
+            statement.checkConstraints(at: "\(path).\(index + 1).member.", &constraints)
         }
     }
 
-    var members: [StatementMember] { self.statements.map { $0.member() } }
+    var members: [BatchedStatement] { self.statements.map { $0.makeBatchedStatement() } }
 }

@@ -10,38 +10,38 @@ extension ServiceOperation {
         allowedBy: statementPermissions
     ) { (reader) throws(ServiceError) in
         var parameters = StatementParameters()
-        var options = ReturnOptions(isWrite: false)
+        var options = ReturnMetricsOptions(isWrite: false)
         var limit: Int?
         var token: [UInt8]?
         try reader.beginObject(.valueStructure("ExecuteStatementInput"))
         while let name = try reader.nextMember() {
-            if reader.json.isText(name, "Limit") {
-                limit = try reader.integer()
-            } else if reader.json.isText(name, "NextToken") {
-                token = try reader.bytes()
-            } else if try !parameters.read(name, &reader) {
-                try options.read(name, &reader)
+            if reader.json.stringEquals(name, "Limit") {
+                limit = try reader.readInteger()
+            } else if reader.json.stringEquals(name, "NextToken") {
+                token = try reader.readStringBytes()
+            } else if try !parameters.readMember(name, &reader) {
+                try options.readOrSkipMember(name, &reader)
             }
         }
-        try reader.finish()
+        try reader.expectEnd()
         var constraints = ConstraintValidator()
-        parameters.check(at: "", &constraints)
+        parameters.checkConstraints(at: "", &constraints)
         constraints.checkRange(limit, in: 1...Int.max, at: "limit")
-        if let token, !StatementPosition.tokenLength.contains(token.count) {
+        if let token, !StatementPageCursor.tokenLength.contains(token.count) {
             let text = String(decoding: token, as: UTF8.self)
-            constraints.checkLength(of: text, in: StatementPosition.tokenLength, at: "nextToken")
+            constraints.checkLength(of: text, in: StatementPageCursor.tokenLength, at: "nextToken")
         }
-        let (consumed, _) = options.check(&constraints)
+        let (consumed, _) = options.validatedOptions(&constraints)
         try constraints.throwIfViolated()
-        if limit == nil, token == nil, var point = parameters.pointRead() {
+        if limit == nil, token == nil, var point = parameters.makePointRead() {
             point.returnConsumedCapacity = consumed
             return .statement(.point(point))
         }
-        var request = try parameters.request()
+        var request = try parameters.makeRequest()
         request.limit = limit
         request.returnConsumedCapacity = consumed
         if request.statement.isRead, let token {
-            request.start = try StatementPosition(token: token)
+            request.start = try StatementPageCursor(token: token)
         }
         return .statement(.one(request))
     }

@@ -69,7 +69,7 @@ public struct PointReadStatement: Equatable, Sendable {
 
     /// Returns the equivalent GetItem request, or nil if the table has a different key.
     public func getItemRequest(for schema: KeySchema) -> GetItemRequest? {
-        guard let key = self.read.key(schema) else { return nil }
+        guard let key = self.read.primaryKey(for: schema) else { return nil }
         var get = GetItemRequest(table: self.read.table, key: key)
         get.consistentRead = self.consistentRead
         get.returnConsumedCapacity = self.returnConsumedCapacity
@@ -93,7 +93,7 @@ public struct StatementRequest: Equatable, Sendable {
     /// A hash of the statement and its parameters, which ties page tokens to the request.
     public var fingerprint: UInt64 = 0
     public var limit: Int?
-    public var start: StatementPosition?
+    public var start: StatementPageCursor?
     public var consistentRead = false
     public var returnsItemOnConditionFailure = false
     public var returnConsumedCapacity: ReturnConsumedCapacity = .none
@@ -103,7 +103,7 @@ public struct StatementRequest: Equatable, Sendable {
     init(_ text: [UInt8], parameters: [AttributeValue]) throws(ServiceError) {
         self.statement = try Statement(clientText: text, parameters)
         if self.isRead {
-            self.fingerprint = StatementPosition.fingerprint(text, parameters)
+            self.fingerprint = StatementPageCursor.fingerprint(text, parameters)
         }
     }
 }
@@ -112,29 +112,29 @@ public struct StatementRequest: Equatable, Sendable {
 public struct StatementBatch: Equatable, Sendable {
     static let statementsMax = 25
 
-    public var members: [StatementMember]
+    public var members: [BatchedStatement]
     public var returnConsumedCapacity: ReturnConsumedCapacity = .none
 
-    public init(members: [StatementMember]) { self.members = members }
+    public init(members: [BatchedStatement]) { self.members = members }
 }
 
 /// `ExecuteTransaction`: 1…100 statements, all or none.
 public struct StatementTransaction: Equatable, Sendable {
     static let statementsMax = 100
 
-    public var members: [StatementMember]
+    public var members: [BatchedStatement]
     /// `ClientRequestToken`: 1…36 characters.
     public var token: [UInt8]?
     public var returnConsumedCapacity: ReturnConsumedCapacity = .none
 
-    public init(members: [StatementMember], token: [UInt8]? = nil) {
+    public init(members: [BatchedStatement], token: [UInt8]? = nil) {
         self.members = members
         self.token = token
     }
 }
 
 /// One statement of a batch or transaction, or its error, which is reported later with the others.
-public struct StatementMember: Equatable, Sendable {
+public struct BatchedStatement: Equatable, Sendable {
     /// The parsed statement, or nil if it was rejected.
     public var statement: Statement?
     public var rejection: ServiceError?

@@ -15,18 +15,18 @@ struct StatementParameters {
     private var onConditionFailure: String?
 
     /// Reads the named member, or returns false if it is not a statement member.
-    mutating func read(
-        _ name: JSONText,
+    mutating func readMember(
+        _ name: JSONStringSpan,
         _ reader: inout RequestReader
     ) throws(ServiceError) -> Bool {
-        if reader.json.isText(name, "Statement") {
-            self.text = try reader.bytes()
-        } else if reader.json.isText(name, "Parameters") {
+        if reader.json.stringEquals(name, "Statement") {
+            self.text = try reader.readStringBytes()
+        } else if reader.json.stringEquals(name, "Parameters") {
             try self.readParameters(&reader)
-        } else if reader.json.isText(name, "ConsistentRead") {
-            self.isConsistent = try reader.bool()
-        } else if reader.json.isText(name, "ReturnValuesOnConditionCheckFailure") {
-            self.onConditionFailure = try reader.string()
+        } else if reader.json.stringEquals(name, "ConsistentRead") {
+            self.isConsistent = try reader.readBool()
+        } else if reader.json.stringEquals(name, "ReturnValuesOnConditionCheckFailure") {
+            self.onConditionFailure = try reader.readString()
         } else {
             return false
         }
@@ -42,7 +42,7 @@ struct StatementParameters {
         try reader.beginArray(.list)
         while try reader.nextElement() {
             count += 1
-            if let value = try attributes.value(&reader) {
+            if let value = try attributes.readValue(&reader) {
                 self.parameters.append(value)
             } else if let problem = attributes.problem {
                 self.problem = self.problem ?? problem
@@ -55,7 +55,7 @@ struct StatementParameters {
     var consistentRead: Bool { self.isConsistent ?? false }
 
     /// Validates the members at `path` against DynamoDB's model.
-    func check(at path: String, _ constraints: inout ConstraintValidator) {
+    func checkConstraints(at path: String, _ constraints: inout ConstraintValidator) {
         constraints.checkNotNull(self.text != nil, at: path + "statement")
         if let text, !Self.textLength.contains(text.count) {
             constraints.checkLength(
@@ -67,7 +67,7 @@ struct StatementParameters {
         if self.parameterCount == 0 {
             constraints.addViolation("[]", at: path + "parameters", ConstraintValidator.lengthAtLeast + "1")
         }
-        _ = constraints.choice(
+        _ = constraints.parseEnum(
             self.onConditionFailure,
             of: APIEnums.onConditionFailure,
             at: path + "returnValuesOnConditionCheckFailure"
@@ -90,7 +90,7 @@ struct StatementParameters {
     }
 
     /// The statement, if it may be a GetItem.
-    func pointRead() -> PointReadStatement? {
+    func makePointRead() -> PointReadStatement? {
         guard let text, self.problem == nil, self.onConditionFailure == nil,
             var point = PointReadStatement(text, parameters: self.parameters)
         else { return nil }
@@ -98,7 +98,7 @@ struct StatementParameters {
         return point
     }
 
-    func request() throws(ServiceError) -> StatementRequest {
+    func makeRequest() throws(ServiceError) -> StatementRequest {
         if let error = self.parameterError { throw error }
         var request = try StatementRequest(self.text ?? [], parameters: self.parameters)
         request.consistentRead = self.consistentRead
@@ -107,13 +107,13 @@ struct StatementParameters {
     }
 
     /// Returns the statement as a batch or transaction member, capturing any error in it.
-    func member() -> StatementMember {
-        var member: StatementMember
+    func makeBatchedStatement() -> BatchedStatement {
+        var member: BatchedStatement
         do throws(ServiceError) {
             if let error = self.parameterError { throw error }
-            member = StatementMember(try Statement(clientText: self.text ?? [], self.parameters))
+            member = BatchedStatement(try Statement(clientText: self.text ?? [], self.parameters))
         } catch {
-            member = StatementMember(
+            member = BatchedStatement(
                 rejected: error,
                 isParameterRejected: self.parameterError != nil
             )

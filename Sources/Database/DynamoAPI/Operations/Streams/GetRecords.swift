@@ -5,8 +5,8 @@ extension ServiceOperation {
         members: "ShardIterator! string(1..2048), Limit integer(1..1000)",
         of: .streams
     ) { (tree) throws(ServiceError) in
-        let iterator = try StreamIdentifiers.parseIterator(tree.string("ShardIterator") ?? "")
-        let limit = tree.integer("Limit") ?? StreamIdentifiers.recordsMax
+        let iterator = try StreamIdentifiers.parseIterator(tree.string(named: "ShardIterator") ?? "")
+        let limit = tree.integer(named: "Limit") ?? StreamIdentifiers.recordsMax
         return .stream(.records(iterator, limit: limit))
     }
 }

@@ -19,11 +19,11 @@ extension ServiceOperation {
         members: "TableName name, Limit integer(1..), ExclusiveStartStreamArn string(37..1024)",
         of: .streams
     ) { (tree) throws(ServiceError) in
-        let after = try tree.string("ExclusiveStartStreamArn").map { (arn) throws(ServiceError) in
+        let after = try tree.string(named: "ExclusiveStartStreamArn").map { (arn) throws(ServiceError) in
             try DynamoResourceARN(stream: arn)
         }
-        let table = tree.string("TableName")
-        let limit = try StreamIdentifiers.pageLimit(tree)
+        let table = tree.string(named: "TableName")
+        let limit = try StreamIdentifiers.parsePageLimit(tree)
         return .table(.listStreams(ListStreamsRequest(table: table, after: after, limit: limit)))
     }
 }

@@ -15,7 +15,7 @@ public struct TableNameAndID: Equatable, Sendable {
 
     static let members = "TableName string, TableId! string(1..64)"
 
-    init(_ tree: RequestTree) { self.init(name: tree.table, id: tree.string("TableId") ?? "") }
+    init(_ tree: ValidatedRequestJSON) { self.init(name: tree.table, id: tree.string(named: "TableId") ?? "") }
 }
 
 /// An idempotent request from the backup service to a region's catalog.
@@ -26,7 +26,7 @@ public enum ArchiveOperation: Equatable, Sendable {
     case setArchive(TableNameAndID, TableArchive?)
     case list
     /// Creates a table that becomes active only after it is loaded.
-    case beginLoad(CreateTableRequest, TableLoad)
+    case beginLoad(CreateTableRequest, TableLoadJob)
     /// Completes a load, unless the table's partitions were replaced after LoadItems returned
     /// `placing`.
     case endLoad(TableNameAndID, placing: UInt64?)
@@ -54,8 +54,8 @@ extension ServiceOperation {
         members: TableNameAndID.members + ", Archive long(1..), IsContinuous boolean",
         isSupervisorOnly: true
     ) { tree in
-        let archive = tree.integer("Archive").map {
-            TableArchive(id: UInt64($0), isContinuous: tree.bool("IsContinuous") ?? false)
+        let archive = tree.integer(named: "Archive").map {
+            TableArchive(id: UInt64($0), isContinuous: tree.bool(named: "IsContinuous") ?? false)
         }
         return .table(.archive(.setArchive(TableNameAndID(tree), archive)))
     }
@@ -73,14 +73,14 @@ extension ServiceOperation {
         members: CreateTableRequest.members + "\nLoad! string(1..64), RestoreSummary",
         isSupervisorOnly: true
     ) { (tree) throws(ServiceError) in
-        let restore = tree.structure("RestoreSummary").map { summary in
+        let restore = tree.structure(named: "RestoreSummary").map { summary in
             RestoreSummary(
-                backup: summary.string("SourceBackupArn"),
-                table: summary.string("SourceTableArn"),
-                restoreTime: summary.time("RestoreDateTime")
+                backup: summary.string(named: "SourceBackupArn"),
+                table: summary.string(named: "SourceTableArn"),
+                restoreTime: summary.time(named: "RestoreDateTime")
             )
         }
-        let load = TableLoad(job: tree.string("Load") ?? "", restore: restore)
+        let load = TableLoadJob(job: tree.string(named: "Load") ?? "", restore: restore)
         return .table(.archive(.beginLoad(try CreateTableRequest(tree), load)))
     }
 
@@ -90,9 +90,9 @@ extension ServiceOperation {
         members: TableNameAndID.members + ", Placing long(0..), IsAbandoned boolean",
         isSupervisorOnly: true
     ) { tree in
-        let placing = tree.integer("Placing").map { UInt64($0) }
+        let placing = tree.integer(named: "Placing").map { UInt64($0) }
         let table = TableNameAndID(tree)
-        let isAbandoned = tree.bool("IsAbandoned") == true
+        let isAbandoned = tree.bool(named: "IsAbandoned") == true
         return .table(
             .archive(isAbandoned ? .abandonLoad(table) : .endLoad(table, placing: placing))
         )
@@ -103,14 +103,14 @@ extension OperationResponse {
     /// An empty JSON object.
     public static let acknowledged = OperationResponse.preencoded { _ in }
 
-    public static func archives(_ tables: [ArchivedTable]) -> OperationResponse {
+    public static func archiveList(_ tables: [ArchivedTable]) -> OperationResponse {
         .preencoded { writer in
-            writer.objects("Archives", tables) { writer, archived in
-                writer.member("TableName", archived.table.name)
-                writer.member("TableId", archived.table.id)
-                writer.member("Archive", archived.archive.id)
-                writer.member("IsContinuous", archived.archive.isContinuous)
-                writer.member("Version", archived.version)
+            writer.writeObjectArray("Archives", tables) { writer, archived in
+                writer.writeMember("TableName", archived.table.name)
+                writer.writeMember("TableId", archived.table.id)
+                writer.writeMember("Archive", archived.archive.id)
+                writer.writeMember("IsContinuous", archived.archive.isContinuous)
+                writer.writeMember("Version", archived.version)
             }
         }
     }

@@ -22,12 +22,12 @@ public struct LoadItemsRequest: Equatable, Sendable {
     /// The request's body: the items stay packed.
     public var body: [UInt8] {
         var packed = ByteWriter(reserving: Self.bytesWanted)
-        for item in self.items { packed.block(item.bytes) }
+        for item in self.items { packed.writeSizedBytes(item.bytes) }
         var writer = JSONWriter(reserving: 256 + Base64.encodedSize(packed.bytes.count))
         writer.beginObject()
-        writer.member("TableName", self.table.name)
-        writer.member("TableId", self.table.id)
-        writer.member("Items", Base64.encoded(packed.bytes))
+        writer.writeMember("TableName", self.table.name)
+        writer.writeMember("TableId", self.table.id)
+        writer.writeMember("Items", Base64.encoded(packed.bytes))
         writer.endObject()
         return writer.bytes
     }
@@ -41,7 +41,7 @@ extension ServiceOperation {
         members: TableNameAndID.members + ", Items! anything",
         isSupervisorOnly: true
     ) { (tree) throws(ServiceError) in
-        var text = tree.string("Items") ?? ""
+        var text = tree.string(named: "Items") ?? ""
         let rejection = ServiceError.validation("Items must be packed items, in Base64")
         guard let packed = text.withUTF8({ try? Base64.decode(UnsafeRawBufferPointer($0)) }),
             (1...4 << 20).contains(packed.count)
@@ -49,7 +49,7 @@ extension ServiceOperation {
         var reader = ByteReader(packed)
         var items: [Item] = []
         while !reader.isAtEnd {
-            guard let item = try? Item(validating: try reader.block()) else { throw rejection }
+            guard let item = try? Item(validating: try reader.readSizedBytes()) else { throw rejection }
             items.append(item)
         }
         return .load(LoadItemsRequest(TableNameAndID(tree), items))
@@ -61,10 +61,10 @@ extension OperationResponse {
     ///
     /// `placing` identifies the table's partitions, which are replaced if they are lost before the
     /// table is active.
-    public static func loaded(_ count: Int, placing: UInt64) -> OperationResponse {
+    public static func itemsLoaded(_ count: Int, placing: UInt64) -> OperationResponse {
         .preencoded { writer in
-            writer.member("Taken", UInt64(count))
-            writer.member("Placing", placing)
+            writer.writeMember("Taken", UInt64(count))
+            writer.writeMember("Placing", placing)
         }
     }
 }

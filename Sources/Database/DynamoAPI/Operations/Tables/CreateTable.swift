@@ -61,25 +61,25 @@ extension CreateTableRequest {
         VectorIndexes [VectorIndex]
         """
 
-    init(_ tree: RequestTree) throws(ServiceError) {
+    init(_ tree: ValidatedRequestJSON) throws(ServiceError) {
         let settings = TableSettingsParameters(tree)
         let attributes = KeyAttributeDefinition.parseAll(tree) ?? []
-        let keys = KeyElement.parseAll(tree)
+        let keys = KeySchemaElement.parseAll(tree)
         let indexes = IndexListParameters(tree)
         let mode = settings.billingMode ?? .provisioned
-        let throughput = try settings.capacity.provisioned(mode)
+        let throughput = try settings.capacity.validatedThroughput(mode)
         try KeyAttributeDefinition.checkDistinct(attributes)
-        self.init(table: tree.table, schema: try Self.schema(keys, attributes))
+        self.init(table: tree.table, schema: try Self.makeKeySchema(keys, attributes))
         self.billingMode = mode
         self.throughput = throughput
-        try KeyElement.checkDefined(keys, in: attributes)
-        for keys in indexes.keyLists { try KeyElement.checkDefined(keys, in: attributes) }
-        let vectors = try VectorIndexRequest.definitions(in: tree, for: self.schema)
-        try Self.checkAllUsed(attributes, keys: keys, indexes: indexes, vectors: vectors)
-        try indexes.add(to: &self, attributes, vectors: vectors)
+        try KeySchemaElement.checkDefined(keys, in: attributes)
+        for keys in indexes.keyLists { try KeySchemaElement.checkDefined(keys, in: attributes) }
+        let vectors = try VectorIndexRequest.parseDefinitions(in: tree, for: self.schema)
+        try Self.checkAllAttributesUsed(attributes, keys: keys, indexes: indexes, vectors: vectors)
+        try indexes.addIndexes(to: &self, attributes, vectors: vectors)
         try tree.rejectUnsupported(["GlobalTableSourceArn"])
-        self.stream = try settings.newStream()
-        self.tableClass = try settings.tableClass()
+        self.stream = try settings.validatedStreamView()
+        self.tableClass = try settings.validatedTableClass()
         self.isDeletionProtected = settings.isDeletionProtected ?? false
         self.settingsReplication = tree.settingsReplication
         self.tags = try Tag.parseAll(tree)
@@ -89,21 +89,21 @@ extension CreateTableRequest {
         self.onDemand = settings.capacity.onDemand
         self.warm = settings.capacity.warm
         self.encryption = try settings.checkedEncryption()
-        self.policy = try tree.string("ResourcePolicy").map { (text) throws(ServiceError) in
-            try ResourcePolicyText.validated(text)
+        self.policy = try tree.string(named: "ResourcePolicy").map { (text) throws(ServiceError) in
+            try ResourcePolicyValidator.validated(text)
         }
     }
 
     /// Rejects attribute definitions that no key uses.
-    private static func checkAllUsed(
+    private static func checkAllAttributesUsed(
         _ definitions: [KeyAttributeDefinition],
-        keys: [KeyElement],
+        keys: [KeySchemaElement],
         indexes: IndexListParameters,
         vectors: [IndexDefinition]
     ) throws(ServiceError) {
         guard !indexes.isAbsent || !vectors.isEmpty else {
             guard keys.count == definitions.count else {
-                throw .invalid(
+                throw .invalidParameter(
                     "Number of attributes in KeySchema does not exactly match number of attributes "
                         + "defined in AttributeDefinitions"
                 )
@@ -118,22 +118,22 @@ extension CreateTableRequest {
             seen.insert($0).inserted
         }
         guard definitions.contains(where: { !seen.contains($0.name) }) else { return }
-        throw .invalid(
+        throw .invalidParameter(
             "Some AttributeDefinitions are not used. AttributeDefinitions: ["
                 + definitions.map(\.name).joined(separator: ", ") + "], keys used: ["
                 + used.joined(separator: ", ") + "]"
         )
     }
 
-    private static func schema(
-        _ keys: [KeyElement],
+    private static func makeKeySchema(
+        _ keys: [KeySchemaElement],
         _ definitions: [KeyAttributeDefinition]
     ) throws(ServiceError) -> KeySchema {
         guard keys.count <= definitions.count else {
             throw .validation("Invalid KeySchema: Some index key attribute have no definition")
         }
-        let attributes = try KeyElement.indexKeys(keys, definitions)
-        try KeyElement.checkSecondIsSortKey(keys)
+        let attributes = try KeySchemaElement.makeIndexKeys(keys, definitions)
+        try KeySchemaElement.checkSecondIsSortKey(keys)
         return KeySchema(partitionKey: attributes.partition[0], sortKey: attributes.sort.first)
     }
 }

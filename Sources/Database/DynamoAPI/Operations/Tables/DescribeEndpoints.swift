@@ -7,14 +7,14 @@ extension ServiceOperation {
         "returns the address of the request",
         .control
     ) { (reader) throws(ServiceError) in
-        let shape = SharedShapes.structure("DescribeEndpointsRequest", "")
-        _ = try RequestTree(&reader, shape, namesTable: false)
+        let shape = APIShapeDefinitions.parseStructure(named: "DescribeEndpointsRequest", members: "")
+        _ = try ValidatedRequestJSON(&reader, shape, namesTable: false)
         let address = reader.endpoint?.address ?? ""
         return .immediate(
             .preencoded { writer in
-                writer.objects("Endpoints", [address]) { writer, address in
-                    writer.member("Address", address)
-                    writer.member("CachePeriodInMinutes", 1_440)
+                writer.writeObjectArray("Endpoints", [address]) { writer, address in
+                    writer.writeMember("Address", address)
+                    writer.writeMember("CachePeriodInMinutes", 1_440)
                 }
             }
         )

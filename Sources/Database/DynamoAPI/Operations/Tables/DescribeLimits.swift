@@ -20,10 +20,10 @@ extension ServiceOperation {
         let limits = AccountLimits()
         return .immediate(
             .preencoded { writer in
-                writer.member("AccountMaxReadCapacityUnits", limits.accountReadUnits)
-                writer.member("AccountMaxWriteCapacityUnits", limits.accountWriteUnits)
-                writer.member("TableMaxReadCapacityUnits", limits.tableReadUnits)
-                writer.member("TableMaxWriteCapacityUnits", limits.tableWriteUnits)
+                writer.writeMember("AccountMaxReadCapacityUnits", limits.accountReadUnits)
+                writer.writeMember("AccountMaxWriteCapacityUnits", limits.accountWriteUnits)
+                writer.writeMember("TableMaxReadCapacityUnits", limits.tableReadUnits)
+                writer.writeMember("TableMaxWriteCapacityUnits", limits.tableWriteUnits)
             }
         )
     }

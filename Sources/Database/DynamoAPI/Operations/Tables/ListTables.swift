@@ -21,8 +21,8 @@ extension ServiceOperation {
         members: "ExclusiveStartTableName name, Limit integer(1..100)"
     ) { tree in
         let request = ListTablesRequest(
-            exclusiveStart: tree.string("ExclusiveStartTableName"),
-            limit: tree.integer("Limit") ?? 100
+            exclusiveStart: tree.string(named: "ExclusiveStartTableName"),
+            limit: tree.integer(named: "Limit") ?? 100
         )
         return .table(.list(request))
     }
@@ -32,8 +32,8 @@ extension OperationResponse {
     /// Returns a page of table names; `last` is set if more may follow.
     public static func tableNames(_ names: [String], last: String?) -> OperationResponse {
         .preencoded { writer in
-            writer.array("TableNames", names) { $0.string($1) }
-            if let last { writer.member("LastEvaluatedTableName", last) }
+            writer.writeArray("TableNames", names) { $0.writeString($1) }
+            if let last { writer.writeMember("LastEvaluatedTableName", last) }
         }
     }
 }

@@ -83,7 +83,7 @@ extension ServiceOperation {
 }
 
 extension UpdateTableRequest {
-    fileprivate init(_ tree: RequestTree) throws(ServiceError) {
+    fileprivate init(_ tree: ValidatedRequestJSON) throws(ServiceError) {
         if let update = try DisassociationUpdate(tree) {
             self.init(table: tree.table)
             self.disassociation = update
@@ -91,9 +91,9 @@ extension UpdateTableRequest {
         }
         let settings = TableSettingsParameters(tree)
         let indexes = IndexUpdateParameters(tree)
-        let parts = UpdateTableParts(tree, settings, indexes)
-        guard parts.changesSomething else { throw UpdateTableParts.noChangeError(tree) }
-        if tree.has("GlobalTableWitnessUpdates"), !parts.changesReplicasAlone {
+        let parts = UpdateTableChangeSet(tree, settings, indexes)
+        guard parts.changesSomething else { throw UpdateTableChangeSet.noChangeError(tree) }
+        if tree.hasMember("GlobalTableWitnessUpdates"), !parts.changesReplicasAlone {
             throw .validation(
                 "Requests that modify replicas or witnesses must not also modify other fields"
             )
@@ -105,12 +105,12 @@ extension UpdateTableRequest {
         self.throughput = try settings.capacity.throughput?.validated()
         try self.checkBillingMode()
         self.settingsReplication = tree.settingsReplication
-        self.stream = try settings.streamUpdate()
-        self.tableClass = try settings.tableClass()
+        self.stream = try settings.validatedStreamUpdate()
+        self.tableClass = try settings.validatedTableClass()
         self.isDeletionProtected = settings.isDeletionProtected
-        let replicas = tree.structures("ReplicaUpdates") ?? []
+        let replicas = tree.structures(named: "ReplicaUpdates") ?? []
         self.replicas = try ReplicaUpdate.parseAll(replicas)
-        try self.readRegions(tree)
+        try self.readMultiRegionSettings(tree)
         self.replicaSettings = try ReplicaSettings.parseAll(replicas)
         try settings.capacity.checkOnDemandLimits(of: "table", canClear: true)
         self.onDemand = settings.capacity.onDemand
@@ -118,17 +118,17 @@ extension UpdateTableRequest {
         self.encryption = try settings.checkedEncryption()
         let attributes = KeyAttributeDefinition.parseAll(tree)
         try KeyAttributeDefinition.checkDistinct(attributes ?? [])
-        self.indexUpdates = try indexes.updates(attributes)
+        self.indexUpdates = try indexes.validatedUpdates(attributes)
     }
 
     /// Reads and validates the consistency mode, witness and replica actions.
     ///
     /// The source is findings 257 to 260 of ack-api-quirks, run against DynamoDB in October 2026.
-    private mutating func readRegions(_ tree: RequestTree) throws(ServiceError) {
-        self.consistency = tree.string("MultiRegionConsistency").map {
+    private mutating func readMultiRegionSettings(_ tree: ValidatedRequestJSON) throws(ServiceError) {
+        self.consistency = tree.string(named: "MultiRegionConsistency").map {
             $0 == "STRONG" ? .strong : .eventual
         }
-        self.witness = try ReplicaUpdate.parseAll(tree.structures("GlobalTableWitnessUpdates") ?? [])
+        self.witness = try ReplicaUpdate.parseAll(tree.structures(named: "GlobalTableWitnessUpdates") ?? [])
             .first
         let created = self.replicas.count { $0 == .create(region: $0.region) }
         let deleted = self.replicas.count { $0 == .delete(region: $0.region) }
@@ -164,11 +164,11 @@ extension UpdateTableRequest {
     private func checkBillingMode() throws(ServiceError) {
         switch self.billingMode {
         case .payPerRequest where self.throughput != nil:
-            throw .invalid(
+            throw .invalidParameter(
                 "ProvisionedThroughput cannot be specified when BillingMode is PAY_PER_REQUEST"
             )
         case .provisioned where self.throughput == nil:
-            throw .invalid(
+            throw .invalidParameter(
                 "ProvisionedThroughput must be specified when BillingMode is PROVISIONED"
             )
         case .payPerRequest, .provisioned, nil: return

@@ -54,7 +54,7 @@ extension ServiceOperation {
         allowedBy: ["GetItem"]
     ) { (reader) throws(ServiceError) in
         let parameters = try TransactionParameters(&reader, "TransactGetItemsInput", [.get])
-        let (consumed, _) = try parameters.check()
+        let (consumed, _) = try parameters.checkConstraints()
         var request = TransactGetItemsRequest(gets: [])
         for action in parameters.actions { request.gets.append(try action.validatedGet()) }
         request.returnConsumedCapacity = consumed
@@ -63,10 +63,10 @@ extension ServiceOperation {
 }
 
 extension JSONWriter {
-    mutating func write(_ response: TransactGetItemsResponse) {
-        self.objects("Responses", response.items) { writer, item in
+    mutating func writeTransactGetResponse(_ response: TransactGetItemsResponse) {
+        self.writeObjectArray("Responses", response.items) { writer, item in
             if let item { writer.member("Item", item) }
         }
-        self.write(response.consumed)
+        self.writeConsumedCapacities(response.consumed)
     }
 }

@@ -24,13 +24,13 @@ public struct TransactWriteItemsResponse: Equatable, Sendable {
     /// The consumed capacity per table in request order, or empty if it was not requested.
     public var consumed: [ConsumedCapacity]
     /// The item collection sizes of tables with local indexes, if requested.
-    public var collections: [TableCollections]
+    public var collections: [TableItemCollectionSizes]
     /// The item versions of each action, if requested.
     public var versions: [ItemVersionInfo]
 
     public init(
         consumed: [ConsumedCapacity] = [],
-        collections: [TableCollections] = [],
+        collections: [TableItemCollectionSizes] = [],
         versions: [ItemVersionInfo] = []
     ) {
         self.consumed = consumed
@@ -64,7 +64,7 @@ extension TransactWriteItemsRequest {
             "TransactWriteItemsInput",
             [.put, .update, .delete, .conditionCheck]
         )
-        let (consumed, returnsSizes) = try parameters.check()
+        let (consumed, returnsSizes) = try parameters.checkConstraints()
         self.init(actions: [], token: parameters.token.map { Array($0.utf8) })
         var total = 0
         for action in parameters.actions {
@@ -79,8 +79,8 @@ extension TransactWriteItemsRequest {
 }
 
 extension JSONWriter {
-    mutating func write(_ response: TransactWriteItemsResponse) {
-        self.write(response.consumed)
-        self.write(response.collections)
+    mutating func writeTransactWriteResponse(_ response: TransactWriteItemsResponse) {
+        self.writeConsumedCapacities(response.consumed)
+        self.writeCollectionMetrics(response.collections)
     }
 }

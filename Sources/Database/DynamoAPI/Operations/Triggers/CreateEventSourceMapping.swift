@@ -7,15 +7,15 @@ extension ServiceOperation {
         members: TriggerParameters.members,
         of: .lambda
     ) { (tree) throws(ServiceError) in
-        guard let arn = tree.string("EventSourceArn") else {
+        guard let arn = tree.string(named: "EventSourceArn") else {
             throw .invalidTrigger("EventSourceArn is required: a table's stream")
         }
-        guard tree.has("FunctionName") else {
+        guard tree.hasMember("FunctionName") else {
             throw .invalidTrigger("FunctionName is required: an address or a name")
         }
         let source = try DynamoResourceARN(source: arn)
-        let start = try Trigger.Start(tree)
-        let changes = try TriggerParameters.changes(tree) + [.tag(try Tag.parseLambdaTags(tree))]
+        let start = try Trigger.StartingPosition(tree)
+        let changes = try TriggerParameters.parseChanges(tree) + [.tag(try Tag.parseLambdaTags(tree))]
         return .table(.trigger(.create(source, start, changes)))
     }
 }
@@ -32,15 +32,15 @@ extension DynamoResourceARN {
     }
 }
 
-extension Trigger.Start {
-    fileprivate init(_ tree: RequestTree) throws(ServiceError) {
-        switch tree.string("StartingPosition") {
+extension Trigger.StartingPosition {
+    fileprivate init(_ tree: ValidatedRequestJSON) throws(ServiceError) {
+        switch tree.string(named: "StartingPosition") {
         case "TRIM_HORIZON": self = .trimHorizon
         case "LATEST": self = .latest
         // AWS rejects this position for a DynamoDB stream. Released versions accepted it, so it
         // stays, and `atoll triggers` warns about it.
         case "AT_TIMESTAMP":
-            guard let seconds = tree.integer("StartingPositionTimestamp"), seconds >= 0 else {
+            guard let seconds = tree.integer(named: "StartingPositionTimestamp"), seconds >= 0 else {
                 throw .invalidTrigger(
                     "AT_TIMESTAMP needs StartingPositionTimestamp: a number of seconds since 1970"
                 )
@@ -53,7 +53,7 @@ extension Trigger.Start {
                     + "constraint: Member must not be null."
             )
         }
-        guard !tree.has("StartingPositionTimestamp") else {
+        guard !tree.hasMember("StartingPositionTimestamp") else {
             throw .invalidTrigger(
                 "StartingPositionTimestamp has no effect with TRIM_HORIZON or LATEST; remove it"
             )

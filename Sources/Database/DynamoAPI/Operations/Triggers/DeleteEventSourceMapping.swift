@@ -4,5 +4,5 @@ extension ServiceOperation {
         "per region",
         members: "UUID! string",
         of: .lambda
-    ) { (tree) throws(ServiceError) in .table(.trigger(.delete(try TriggerParameters.id(tree)))) }
+    ) { (tree) throws(ServiceError) in .table(.trigger(.delete(try TriggerParameters.parseMappingID(tree)))) }
 }

@@ -4,11 +4,11 @@ extension ServiceOperation {
         "per region",
         members: "UUID! string",
         of: .lambda
-    ) { (tree) throws(ServiceError) in .table(.trigger(.get(try TriggerParameters.id(tree)))) }
+    ) { (tree) throws(ServiceError) in .table(.trigger(.get(try TriggerParameters.parseMappingID(tree)))) }
 }
 
 extension OperationResponse {
-    public static func trigger(_ description: TriggerDescription) -> OperationResponse {
-        .preencoded { $0.write(description) }
+    public static func triggerDescription(_ description: TriggerDescription) -> OperationResponse {
+        .preencoded { $0.writeTriggerDescription(description) }
     }
 }

@@ -11,18 +11,18 @@ extension ServiceOperation {
             """,
         of: .lambda
     ) { (tree) throws(ServiceError) in
-        let function = try tree.string("FunctionName").map { (text) throws(ServiceError) in
+        let function = try tree.string(named: "FunctionName").map { (text) throws(ServiceError) in
             try FunctionName.validated(text)
         }
-        let marker = tree.string("Marker") ?? ""
+        let marker = tree.string(named: "Marker") ?? ""
         guard marker.isEmpty || ResourceID(text: marker) != nil else {
             throw .invalidTrigger("Marker is not valid; use the NextMarker of the previous page")
         }
         let list = TriggerOperation.list(
-            source: tree.string("EventSourceArn"),
+            source: tree.string(named: "EventSourceArn"),
             function: function,
             after: ResourceID(text: marker),
-            limit: min(100, tree.integer("MaxItems") ?? 100)
+            limit: min(100, tree.integer(named: "MaxItems") ?? 100)
         )
         return .table(.trigger(list))
     }
@@ -30,13 +30,13 @@ extension ServiceOperation {
 
 extension OperationResponse {
     /// Returns a page of triggers; `next` is the page's last ID if more follow.
-    public static func triggers(
+    public static func triggerPage(
         _ triggers: [TriggerDescription],
         next: ResourceID?
     ) -> OperationResponse {
         .preencoded { writer in
-            writer.objects("EventSourceMappings", triggers) { $0.write($1) }
-            if let next { writer.member("NextMarker", next.text) }
+            writer.writeObjectArray("EventSourceMappings", triggers) { $0.writeTriggerDescription($1) }
+            if let next { writer.writeMember("NextMarker", next.text) }
         }
     }
 }

@@ -8,7 +8,7 @@ extension ServiceOperation {
         members: "Resource! string(1..10000)",
         of: .lambda
     ) { (tree) throws(ServiceError) in
-        .table(.trigger(.listTags(arn: tree.string("Resource") ?? "")))
+        .table(.trigger(.listTags(arn: tree.string(named: "Resource") ?? "")))
     }
 
     public static let tagMapping = ServiceOperation(
@@ -18,7 +18,7 @@ extension ServiceOperation {
         of: .lambda
     ) { (tree) throws(ServiceError) in
         let change = TriggerChange.tag(try Tag.parseLambdaTags(tree))
-        return .table(.trigger(.changeTags(arn: tree.string("Resource") ?? "", change)))
+        return .table(.trigger(.changeTags(arn: tree.string(named: "Resource") ?? "", change)))
     }
 
     public static let untagMapping = ServiceOperation(
@@ -27,16 +27,16 @@ extension ServiceOperation {
         members: "Resource! string(1..10000), TagKeys! [string(1..128)](1..\(TableLimits.tagsMax))",
         of: .lambda
     ) { (tree) throws(ServiceError) in
-        let change = TriggerChange.untag(keys: tree.strings("TagKeys") ?? [])
-        return .table(.trigger(.changeTags(arn: tree.string("Resource") ?? "", change)))
+        let change = TriggerChange.untag(keys: tree.strings(named: "TagKeys") ?? [])
+        return .table(.trigger(.changeTags(arn: tree.string(named: "Resource") ?? "", change)))
     }
 }
 
 extension Tag {
-    /// Reads `ScalableTargetTags` in Lambda's form, which is a map from keys to values.
-    static func parseLambdaTags(_ tree: RequestTree) throws(ServiceError) -> [Tag] {
-        guard tree.has("Tags") else { return [] }
-        guard let members = tree.json("Tags")?.members else {
+    /// Reads a request's tags in Lambda's form, which is a map from keys to values.
+    static func parseLambdaTags(_ tree: ValidatedRequestJSON) throws(ServiceError) -> [Tag] {
+        guard tree.hasMember("Tags") else { return [] }
+        guard let members = tree.rawJSON(named: "Tags")?.members else {
             throw .invalidTrigger("Tags must be a map from keys to values")
         }
         guard members.count <= TableLimits.tagsMax else { throw .tooManyMappingTags }

@@ -5,7 +5,7 @@ extension ServiceOperation {
         members: TriggerParameters.members,
         of: .lambda
     ) { (tree) throws(ServiceError) in
-        let id = try TriggerParameters.id(tree)
-        return .table(.trigger(.update(id, try TriggerParameters.changes(tree))))
+        let id = try TriggerParameters.parseMappingID(tree)
+        return .table(.trigger(.update(id, try TriggerParameters.parseChanges(tree))))
     }
 }

@@ -1,0 +1,56 @@
+import JSON
+
+/// The output of AWS's query protocol.
+struct QueryXMLWriter {
+    private let model: ServiceModel
+    private(set) var bytes: [UInt8] = []
+
+    /// A document whose root has these members.
+    init(_ root: String, _ content: JSONValue, _ model: ServiceModel) {
+        self.model = model
+        self.bytes += "<\(root) xmlns=\"\(model.xmlNamespace)\">".utf8
+        self.appendContent(content, of: root)
+        self.bytes += "</\(root)>\n".utf8
+    }
+
+    /// Appends an element whose value belongs to the structure member named `member`.
+    private mutating func appendElement(_ tag: String, _ value: JSONValue, of member: String) {
+        if case .null = value { return }
+        self.bytes += "<\(tag)>".utf8
+        self.appendContent(value, of: member)
+        self.bytes += "</\(tag)>".utf8
+    }
+
+    private mutating func appendContent(_ value: JSONValue, of member: String) {
+        switch value {
+        case .null: break
+        case .bool(let value): self.bytes += String(value).utf8
+        case .number(let text) where self.model.timestampMembers.contains(member):
+            self.bytes += CivilTime.formatISO8601(Double(text) ?? 0).utf8
+        case .number(let text): self.bytes += text.utf8
+        case .string(let text): self.appendEscaped(text)
+        case .array(let elements):
+            for element in elements { self.appendElement("member", element, of: member) }
+        case .object(let entries) where self.model.mapMembers.contains(member):
+            for entry in entries {
+                self.appendElement("entry", ["key": .string(entry.name), "value": entry.value], of: "")
+            }
+        case .object(let members):
+            for member in members { self.appendElement(member.name, member.value, of: member.name) }
+        }
+    }
+
+    private mutating func appendEscaped(_ text: String) {
+        for byte in text.utf8 {
+            switch byte {
+            case UInt8(ascii: "&"): self.bytes += "&amp;".utf8
+            case UInt8(ascii: "<"): self.bytes += "&lt;".utf8
+            case UInt8(ascii: ">"): self.bytes += "&gt;".utf8
+            case 0x0D: self.bytes += "&#xD;".utf8
+            case 0x09, 0x0A, 0x20...: self.bytes.append(byte)
+            // XML 1.0 cannot represent the other control characters.
+            default: self.bytes += "\u{FFFD}".utf8
+            }
+        }
+    }
+}

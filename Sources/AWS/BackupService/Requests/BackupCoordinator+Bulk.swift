@@ -1,0 +1,98 @@
+import JSON
+import Primitives
+
+/// Bulk puts into existing tables.
+extension BackupCoordinator {
+    mutating func startBulkPut(_ call: BackupCall, at now: WallTime) throws(BackupCallStep) -> JSONValue {
+        let name = ARN.tableName(from: call.input.stringOrEmpty("TableName"))
+        var request = call.input.selectingMembers("ClientToken MaxWriteRequestUnits PerformanceTier")
+            .addingMembers(["PerformanceTier": "STANDARD", "TableName": .string(name)])
+        request["InputS3Configuration"] = call.input["InputS3Configuration"]?.withDefaultOwner
+            .addingMembers(["InputCompressionType": "NONE"])
+        request["OutputS3Configuration"] = call.input["OutputS3Configuration"]?.withDefaultOwner
+        let conflict = BackupCallStep.rejection(
+            "IdempotentParameterMismatchException",
+            "Specified idempotent token was already used with different request parameters within "
+                + "the idempotency window"
+        )
+        if let task = try self.taskWithSameToken(.bulk, request, call, conflict: conflict) {
+            return ["BulkOperationDescription": self.bulkDescription(task)]
+        }
+        guard let table = try call.describeTable(name), table["TableStatus"] != "CREATING" else {
+            throw .rejection(
+                "ResourceNotFoundException",
+                "Requested resource not found: Table: \(name) not found"
+            )
+        }
+        guard table["TableStatus"] != "DELETING" else { throw .invalidRequest("Table not found") }
+        try self.checkKMSKey(of: table, at: now)
+        let open = self.tasks.tasks(ofKind: .bulk, in: call.region).filter { !$0.isEnded }
+        let indexes = ["GlobalSecondaryIndexes", "VectorIndexes"].flatMap { table.arrayOrEmpty($0) }
+            .map { $0.stringOrEmpty("IndexStatus") }
+        for (what, isOngoing) in [
+            ("index", indexes.contains { $0 == "CREATING" || $0 == "DELETING" }),
+            ("bulk", open.contains { $0.tableID == table.stringOrEmpty("TableId") }),
+        ] where isOngoing {
+            throw .rejection(
+                "ResourceInUseException",
+                "Table has ongoing \(what) operations, please wait and try again"
+            )
+        }
+        let alike = open.count { $0.description["PerformanceTier"] == request["PerformanceTier"] }
+        guard alike < BackupLimits.bulksMax else { throw .limitExceeded(BackupLimits.bulksMax, "bulk") }
+        var task = try self.makeTask(.bulk, table: name, request: request, call: call, at: now)
+        task.tableID = table.stringOrEmpty("TableId")
+        task.origin = request["InputS3Configuration"]?.s3URL
+        task.spec["bulkOperationArn"] = .string(task.arn)
+        task.description["TableName"] = nil
+        task.description["TableDetails"] = [table.selectingMembers("TableName TableId")]
+        self.tasks.add(task)
+        return ["BulkOperationDescription": self.bulkDescription(task)]
+    }
+
+    private func bulkDescription(_ task: BackupTask) -> JSONValue {
+        let status: JSONValue =
+            switch (task.isEnded, task.isCancelled) {
+            case (false, true): "CANCELLING"
+            case (true, true): "CANCELLED"
+            case (true, false) where task.failure == nil:
+                task.result?["BulkOperationStatus"] ?? task.status
+            default: task.status
+            }
+        let own: JSONValue = ["BulkOperationArn": .string(task.arn), "BulkOperationStatus": status]
+        let counts =
+            "ProcessedItemCount FailedItemCount ProcessedInputBytes TotalInputBytes "
+            + "BulkOperationUsage"
+        return own.addingMembers(self.description(of: task, counts: counts))
+            .addingMembers(["ProcessedItemCount": 0, "FailedItemCount": 0])
+    }
+
+    private func requireBulkTask(_ call: BackupCall) throws(BackupCallStep) -> BackupTask {
+        guard let task = self.findTask(.bulk, named: "BulkOperationArn", call) else {
+            let arn = call.input.stringOrEmpty("BulkOperationArn")
+            throw .rejection("ResourceNotFoundException", "Bulk operation not found: \(arn)")
+        }
+        return task
+    }
+
+    func describeBulkOperation(_ call: BackupCall) throws(BackupCallStep) -> JSONValue {
+        ["BulkOperationDescription": self.bulkDescription(try self.requireBulkTask(call))]
+    }
+
+    mutating func cancelBulkOperation(_ call: BackupCall) throws(BackupCallStep) -> JSONValue {
+        let task = try self.requireBulkTask(call)
+        guard !task.isEnded else {
+            let status = self.bulkDescription(task).stringOrEmpty("BulkOperationStatus")
+            throw .invalidRequest("Bulk operation is already in terminal state: \(status)")
+        }
+        self.tasks.cancel(task.id)
+        return ["BulkOperationArn": .string(task.arn), "BulkOperationStatus": "CANCELLING"]
+    }
+
+    func listBulkOperations(_ call: BackupCall) throws(BackupCallStep) -> JSONValue {
+        let size = call.input.clampedInteger("MaxResults") ?? 10
+        return try self.listTaskPage("BulkOperationsSummaryList", of: .bulk, call, size: size) {
+            self.bulkDescription($0).selectingMembers("BulkOperationArn BulkOperationStatus StartTime EndTime")
+        }
+    }
+}

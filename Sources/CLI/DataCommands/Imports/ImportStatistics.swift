@@ -1,0 +1,113 @@
+import CommandKit
+import DataModel
+import JSON
+import Primitives
+import UserText
+
+/// Counts a file's converted, rejected and duplicate rows.
+struct ImportStatistics {
+    private static let reasonsMax = 20
+    private static let examplesMax = 3
+    /// The number of keys tracked; duplicates among later rows go undetected.
+    private static let keysMax = 5_000_000
+    private static let repeatedKey = "duplicate key: only one of the rows is kept"
+
+    private struct RejectionGroup {
+        var relation: Int
+        var text: String
+        var rows = 0
+        var examples: [String] = []
+    }
+
+    private let relations: [String]
+    /// The number of rows in each relation.
+    private(set) var rowCounts: [Int]
+    private(set) var rejected = 0
+    private(set) var repeated = 0
+    private var reasons: [RejectionGroup] = []
+    private var keys: Set<UInt64> = []
+
+    init(_ source: any ImportSource) {
+        self.relations = source.relations.map(\.name)
+        self.rowCounts = source.relations.map { _ in 0 }
+    }
+
+    var rows: Int { self.rowCounts.reduce(0, +) }
+    var items: Int { self.rows - self.rejected - self.repeated }
+
+    /// Converts and counts a row; nil if it is rejected.
+    mutating func convertAndCount(_ row: Row, with converter: RowConverter) -> Item? {
+        self.rowCounts[row.relation] += 1
+        do throws(RowRejection) {
+            let (key, item) = try converter.makeItem(from: row, number: self.rowCounts[row.relation])
+            let hash = XXHash64.hash(key.bytes)
+            if self.keys.contains(hash) {
+                self.repeated += 1
+                self.recordRejection(RowRejection(Self.repeatedKey), for: row)
+            } else if self.keys.count < Self.keysMax {
+                self.keys.insert(hash)
+            }
+            return item
+        } catch {
+            self.rejected += 1
+            self.recordRejection(error, for: row)
+            return nil
+        }
+    }
+
+    private mutating func recordRejection(_ rejection: RowRejection, for row: Row) {
+        func indexOfGroup(_ reason: RejectionGroup) -> Int? {
+            self.reasons.firstIndex { $0.relation == reason.relation && $0.text == reason.text }
+        }
+        var reason = RejectionGroup(relation: row.relation, text: rejection.reason)
+        if indexOfGroup(reason) == nil, self.reasons.count >= Self.reasonsMax {
+            reason.text = "other reasons"
+        }
+        let index = indexOfGroup(reason) ?? self.reasons.count
+        if index == self.reasons.count { self.reasons.append(reason) }
+        self.reasons[index].rows += 1
+        guard self.reasons[index].examples.count < Self.examplesMax else { return }
+        let found = Escape.terminal(rejection.found)
+        self.reasons[index].examples.append(
+            (row.line.map { "line \($0)" } ?? "row \(self.rowCounts[row.relation])")
+                + (found.isEmpty ? "" : " (\(found))")
+        )
+    }
+
+    /// Renders the row counts by table, if there are several, and the reasons for skipped rows.
+    func render(_ style: TextStyle) -> String {
+        let isOfSeveral = self.relations.count > 1
+        let counts = zip(self.relations, self.rowCounts).filter { $1 > 0 }.map { "\($1) \($0)" }
+        var text =
+            isOfSeveral
+            ? "  rows: " + Escape.terminal(counts.joined(separator: ", "), max: .max) + "\n" : ""
+        guard !self.reasons.isEmpty else { return text }
+        var table = ReportTable(indent: 2, headings: ["rows", "reason", "examples"])
+        for reason in self.reasons.sorted(by: { $0.rows > $1.rows }) {
+            let owner = isOfSeveral ? self.relations[reason.relation] + ": " : ""
+            table.addRow([
+                .warningNumber("\(reason.rows)"),
+                .plain(Escape.terminal(owner + reason.text, max: .max)),
+                .dim(reason.examples.joined(separator: ", ")),
+            ])
+        }
+        text += "\(self.rows - self.items) of \(DisplayFormat.pluralize(self.rows, "row")) "
+        return text + "not imported:\n" + table.rendered(style)
+    }
+
+    var json: JSONValue {
+        [
+            "rows": .integer(self.rows), "items": .integer(self.items),
+            "refused": .integer(self.rejected), "repeated": .integer(self.repeated),
+            "reasons": .array(
+                self.reasons.map {
+                    [
+                        "from": .string(self.relations[$0.relation]), "reason": .string($0.text),
+                        "rows": .integer($0.rows),
+                        "examples": .array($0.examples.map { .string($0) }),
+                    ]
+                }
+            ),
+        ]
+    }
+}

@@ -1,0 +1,152 @@
+import CloudWatchService
+import ExperimentMetrics
+import Primitives
+import Topology
+
+/// Reads lines such as `unavailable in eu-west-1 < 1s`, `latency p99 of GetItem < 50ms`,
+/// `late < 10`, `converged < 5s after heal`.
+struct ExpectationParser {
+    private let regions: [String]
+    private var alarms: [String] = []
+
+    init(regions: [String]) { self.regions = regions }
+
+    init(_ plan: ExperimentPlan) {
+        self.regions = plan.topology.regions.map(\.name)
+        self.alarms = plan.alarms.map(\.definition.name)
+    }
+
+    func parseAll(_ texts: [String]) throws(LineError) -> [Expectation] {
+        try texts.map(self.parse)
+    }
+
+    func parse(_ text: String) throws(LineError) -> Expectation {
+        var comparison = try ExpectationSyntax(text, example: "lost = 0")
+        var subject = try self.parseMetricSelector(comparison.subject)
+        if subject.metric == .converged,
+            comparison.limit.dropFirst().suffix(2) == ["after", "heal"]
+        {
+            comparison.limit.removeLast(2)
+        }
+        for unit in subject.metric.units {
+            guard let limit = comparison.parseLimit(in: unit) else { continue }
+            subject.unit = unit
+            return Expectation(text, subject, comparison.relation, limit)
+        }
+        let forms = subject.metric.units.map(Self.exampleLimit).joined(separator: " or ")
+        throw LineError(
+            message: "\(Self.quoted(comparison.limitText)) has the wrong unit for "
+                + "\(subject.metric.displayName); write \(forms)"
+        )
+    }
+
+    private static func quoted(_ text: String) -> String { ExperimentReader.quoted(text) }
+
+    // MARK: The metric
+
+    /// `latency p99 of PutItem in us-east-1`.
+    private func parseMetricSelector(_ words: [String]) throws(LineError) -> MetricSelector {
+        var words = words
+        let metric = try self.parseMetric(&words)
+        var subject = MetricSelector(metric)
+        if metric == .alarm {
+            subject.alarm = try self.parseAlarmName(words.isEmpty ? "" : words.removeFirst())
+        }
+        while let word = words.first {
+            words.removeFirst()
+            if metric.hasPercentile, let percentile = Self.parsePercentile(word) {
+                subject.percentile = percentile
+                continue
+            }
+            if [.unavailable, .degraded].contains(metric), word == "overall", subject.region == nil
+            {
+                subject.isOverall = true
+                continue
+            }
+            let value = words.first ?? ""
+            switch word {
+            case "in" where metric.isRegional && !subject.isOverall:
+                subject.region = try self.parseRegion(value)
+            case "from" where metric == .lag: subject.region = try self.parseRegion(value)
+            case "to" where metric == .lag: subject.destination = try self.parseRegion(value)
+            case "of" where metric == .latency: subject.kind = try Self.parseRequestKind(value)
+            default:
+                throw LineError(
+                    message: "\(metric.displayName) does not accept \(Self.quoted(word)); write "
+                        + Self.usageExample(for: metric)
+                )
+            }
+            words.removeFirst()
+        }
+        return subject
+    }
+
+    private func parseMetric(_ words: inout [String]) throws(LineError) -> ExperimentMetric {
+        for count in [3, 2, 1] where words.count >= count {
+            let name = words.prefix(count).joined(separator: " ")
+            let standard = ExperimentMetric.allCases.first { $0.displayName == name }
+            if let metric = standard ?? ExperimentMetric(rawValue: name) {
+                words.removeFirst(count)
+                return metric
+            }
+        }
+        let renamed = ExperimentMetric.allCases.filter { $0.displayName != $0.rawValue }
+        let names = ExperimentMetric.allCases.map(\.displayName) + renamed.map(\.rawValue)
+        throw .unknownName(kind: "metric", words.first ?? "", among: names, heading: "metrics are")
+    }
+
+    private static func usageExample(for metric: ExperimentMetric) -> String {
+        switch metric {
+        case .latency: "latency p99 of GetItem in REGION < 50ms"
+        case .unavailable: "unavailable in REGION, or unavailable overall"
+        case .degraded: "degraded in REGION, or degraded overall"
+        case .alarm: "alarm NAME > 10s"
+        case .lag: "lag p99 from REGION to REGION < 1s"
+        default: metric.displayName + (metric.isRegional ? " in REGION" : " alone")
+        }
+    }
+
+    /// `p50`, `p99`, `p99.9` or `max`, in thousandths.
+    private static func parsePercentile(_ word: String) -> Int? {
+        if word == "max" { return 1_000 }
+        guard word.hasPrefix("p") else { return nil }
+        let parts = word.dropFirst().split(separator: ".", omittingEmptySubsequences: false)
+        guard let whole = Int(parts[0]), (1...99).contains(whole), parts.count <= 2 else {
+            return nil
+        }
+        guard parts.count == 2 else { return whole * 10 }
+        return parts[1].count == 1 ? Int(parts[1]).map { whole * 10 + $0 } : nil
+    }
+
+    private func parseRegion(_ word: String) throws(LineError) -> String {
+        if self.regions.contains(word) { return word }
+        throw .unknownName(kind: "region", word, among: self.regions, heading: "regions are")
+    }
+
+    private func parseAlarmName(_ word: String) throws(LineError) -> String {
+        if self.alarms.contains(word) { return word }
+        let list =
+            self.alarms.isEmpty
+            ? "; define alarms under the alarms key of the experiment file"
+            : "; alarms are " + self.alarms.joined(separator: ", ")
+        let hint = SpellingSuggestion.didYouMeanSuffix(for: word, among: self.alarms, otherwise: list)
+        throw LineError(message: "unknown alarm \(Self.quoted(word))\(hint)")
+    }
+
+    private static func parseRequestKind(_ word: String) throws(LineError) -> RequestKind {
+        if let kind = RequestKind.allCases.first(where: { $0.name == word }) { return kind }
+        let names = RequestKind.allCases.map(\.name)
+        throw .unknownName(kind: "operation", word, among: names, heading: "operations are")
+    }
+
+    // MARK: The limit
+
+    private static func exampleLimit(for unit: ExperimentMetric.Unit) -> String {
+        switch unit {
+        case .time: "a duration such as 20s"
+        case .longTime: "a duration such as 20h"
+        case .count: "a number"
+        case .share: "a percentage such as 99.9%"
+        }
+    }
+}

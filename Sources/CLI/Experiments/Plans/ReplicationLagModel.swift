@@ -1,0 +1,74 @@
+import CommandKit
+import JSON
+import Primitives
+import Topology
+import YAML
+
+/// The replication lag that a run assumed, on which its RPO and its lost writes depend.
+struct ReplicationLagModel: Sendable {
+    /// Nil for a running cluster of a release that does not report it.
+    let delay: ReplicationDelay?
+
+    init(_ delay: ReplicationDelay) { self.delay = delay }
+
+    /// Takes the text of a cluster's status.
+    init(reported text: String?) { self.delay = text.flatMap { try? ReplicationDelay(text: $0) } }
+
+    static let forms = "aws, none, 400ms or 400ms+300ms, at most 60s"
+
+    /// As `--replication` takes it.
+    var name: String { self.delay.map { $0 == .aws ? "aws" : $0.text } ?? "unknown" }
+
+    private var isFasterThanAWS: Bool? {
+        let twiceMean = { (delay: ReplicationDelay) in delay.delay + delay.longest }
+        return self.delay.map { twiceMean($0) < twiceMean(.aws) }
+    }
+
+    private var text: String {
+        guard let delay = self.delay else { return "unknown" }
+        guard !delay.isNone else { return "none (only the network's latency)" }
+        let bounds = delay.jitter == 0 ? [delay.delay] : [delay.delay, delay.longest]
+        let range = bounds.map { Quantity.format(nanoseconds: $0) }.joined(separator: " to ")
+        return "\(self.name) (the network's latency plus \(range))"
+    }
+
+    /// The delay does not apply to MRSC tables, so `isStrong` omits the warning.
+    func toJSON(isStrong: Bool) -> JSONValue {
+        let warning =
+            "This is faster than AWS, so expect a larger RPO and more lost writes there. "
+            + "Add --replication aws."
+        return [
+            "model": .string(self.name), "text": .string(self.text),
+            "isFasterThanAWS": self.isFasterThanAWS.map { .bool($0) } ?? .null,
+            "warning": self.isFasterThanAWS == true && !isStrong ? .string(warning) : .null,
+        ]
+    }
+}
+
+extension ExperimentPlan {
+    /// Overrides the topology's replication delay.
+    mutating func setReplicationDelay(_ delay: ReplicationDelay) {
+        self.topology = self.topology.withReplicationDelay(delay)
+        self.chosenReplication = delay
+    }
+}
+
+extension ExperimentReader {
+    /// Reads the key `replication`, in the form of the command line or of a topology.
+    mutating func readReplicationDelay(_ node: YAMLNode?) -> ReplicationDelay? {
+        guard let node else { return nil }
+        if case .mapping = node.content {
+            let fields = self.readFields(node, of: "replication", known: ["delay", "jitter"])
+            return ReplicationDelay(
+                delay: self.readDuration(fields?["delay"], of: "delay of replication") ?? 0,
+                jitter: self.readDuration(fields?["jitter"], of: "jitter of replication") ?? 0
+            )
+        }
+        if let delay = try? ReplicationDelay(text: node.text ?? "") { return delay }
+        self.reportError(
+            line: node.line,
+            "replication is \(Self.describeNode(node)); expected \(ReplicationLagModel.forms)"
+        )
+        return nil
+    }
+}

@@ -1,0 +1,230 @@
+import CommandKit
+import EventLoop
+import HTTP
+import Primitives
+import Topology
+
+/// The settings of a probe, which calls the user's service on a fixed schedule.
+struct ProbeSettings: Sendable {
+    enum Target: Sendable {
+        case url(ProbeURL)
+        /// A line for a shell, which succeeds with exit status 0.
+        case command(String)
+    }
+
+    /// The settings that are the same in a file and, after `--probe-`, on the command line.
+    enum Setting: String, CaseIterable {
+        case method, body, header, status, rate, timeout, wait
+
+        var option: String { "--probe-\(self.rawValue)" }
+    }
+
+    var target: Target
+    /// Where a command runs; nil for the folder of the experiment's file.
+    var directory: String?
+    private var method: String?
+    private var body: String?
+    private var headers: [(name: String, value: String)] = []
+    private var statuses: [ClosedRange<Int>] = []
+    private var rate: Int?
+    /// A call that takes longer has failed.
+    private(set) var timeout: Nanoseconds = .seconds(1)
+    /// How long the service may take to succeed for the first time.
+    private(set) var wait: Nanoseconds = .seconds(60)
+
+    static let options = ["--probe"] + Setting.allCases.map(\.option)
+    /// Stands for the number of the call in a URL, a body, a header or a command.
+    private static let placeholder = "{n}"
+    private static let rateMax = 500
+    private static let headersMax = 100
+    /// The limits on the rate times the timeout.
+    private static let connectionsMax: UInt64 = 2_000
+    private static let processesMax: UInt64 = 100
+
+    init(_ target: Target) { self.target = target }
+
+    /// Reads a URL or a command.
+    static func parseTarget(_ text: String) throws(LineError) -> Target {
+        let word = text.prefix { !$0.isWhitespace }
+        guard !word.isEmpty else { throw LineError(message: "the probe needs a URL or a command") }
+        let lacksScheme = ["localhost:", "localhost/", "127.", ":"].contains { word.hasPrefix($0) }
+        guard word.contains("://") || lacksScheme else { return .command(text) }
+        return .url(try ProbeURL(text))
+    }
+
+    /// The calls per second; a command costs a process each.
+    var callsPerSecond: Int {
+        if case .command = self.target { self.rate ?? 5 } else { self.rate ?? 20 }
+    }
+
+    var port: UInt16? { if case .url(let url) = self.target { url.port } else { nil } }
+
+    private var effectiveMethod: String { self.method ?? (self.body == nil ? "GET" : "POST") }
+
+    /// Such as `POST http://localhost:8080/orders`.
+    var text: String {
+        switch self.target {
+        case .url(let url): "\(self.effectiveMethod) \(url.text)"
+        case .command(let line): line
+        }
+    }
+
+    // MARK: Settings
+
+    mutating func set(_ setting: Setting, to text: String) throws(LineError) {
+        func invalidSettingError(_ expected: String) -> LineError {
+            LineError(
+                message: "the probe's \(setting.rawValue) is \(ExperimentReader.quoted(text)); expected "
+                    + expected
+            )
+        }
+        switch setting {
+        case .method:
+            // The response to HEAD declares a body that it does not have.
+            guard Self.isHTTPToken(text), text.uppercased() != "HEAD" else {
+                throw invalidSettingError("an HTTP method other than HEAD, such as POST")
+            }
+            self.method = text.uppercased()
+        case .body: self.body = text
+        case .header: try self.addHeader(text)
+        case .status:
+            guard let ranges = Self.parseStatusRanges(text) else { throw invalidSettingError("200, 2xx or 200,404") }
+            self.statuses = ranges
+        case .rate:
+            let number = text.filter { !$0.isWhitespace }
+            guard let rate = Int(number.dropLast(number.hasSuffix("/s") ? 2 : 0)),
+                (1...Self.rateMax).contains(rate)
+            else { throw invalidSettingError("a rate from 1/s to \(Self.rateMax)/s") }
+            self.rate = rate
+        case .timeout, .wait:
+            let max: Nanoseconds = setting == .timeout ? .seconds(60) : .seconds(3_600)
+            guard let span = try? Quantity.parseDuration(text), (1_000_000...max).contains(span) else {
+                throw invalidSettingError("a duration from 1ms to \(Quantity.format(nanoseconds: max))")
+            }
+            if setting == .timeout { self.timeout = span } else { self.wait = span }
+        }
+    }
+
+    private static func isHTTPToken(_ text: String) -> Bool {
+        !text.isEmpty && text.utf8.allSatisfy(HTTPSyntax.isToken)
+    }
+
+    /// Reads `Name: value`, which replaces an earlier header of that name.
+    private mutating func addHeader(_ text: String) throws(LineError) {
+        let name = String(text.prefix { $0 != ":" })
+        let value = String(text.dropFirst(name.count + 1).drop { $0 == " " })
+        guard name != text, Self.isHTTPToken(name), value.utf8.allSatisfy(HTTPSyntax.isFieldContent)
+        else {
+            throw LineError(
+                message: "the probe's header \(ExperimentReader.quoted(text)) is invalid; write "
+                    + "Name: value, on one line"
+            )
+        }
+        guard !["content-length", "transfer-encoding", "connection"].contains(name.lowercased())
+        else { throw LineError(message: "the probe sets \(name) itself; remove that header") }
+        self.headers.removeAll { $0.name.lowercased() == name.lowercased() }
+        guard self.headers.count < Self.headersMax else {
+            throw LineError(message: "the probe has more than \(Self.headersMax) headers")
+        }
+        self.headers.append((name, value))
+    }
+
+    private static func parseStatusRanges(_ text: String) -> [ClosedRange<Int>]? {
+        var ranges: [ClosedRange<Int>] = []
+        for word in text.lowercased().split(whereSeparator: { $0 == "," || $0 == " " }) {
+            let isClass = word.hasSuffix("xx")
+            guard word.count == 3, let first = Int(isClass ? word.prefix(1) + "00" : word),
+                (200...599).contains(first)
+            else { return nil }
+            ranges.append(first...(isClass ? first + 99 : first))
+        }
+        return ranges.isEmpty ? nil : ranges
+    }
+
+    /// Rejects settings that are valid alone, but not together.
+    func validate() throws(LineError) {
+        var limit = Self.connectionsMax
+        if case .command = self.target {
+            guard self.method == nil, self.body == nil, self.headers.isEmpty, self.statuses.isEmpty
+            else {
+                throw LineError(
+                    message: "method, body, headers and status need a URL, but the probe is a "
+                        + "command"
+                )
+            }
+            limit = Self.processesMax
+        }
+        let inFlight = UInt64(self.callsPerSecond) * self.timeout / .seconds(1)
+        guard inFlight > limit else { return }
+        throw LineError(
+            message: "the probe could have \(inFlight) calls in flight, but the limit is \(limit); "
+                + "lower its rate or its timeout"
+        )
+    }
+
+    // MARK: Calls
+
+    static func expandPlaceholder(in text: String, callNumber number: Int) -> String {
+        text.replacing(self.placeholder, with: "\(number)")
+    }
+
+    func makeRequest(to url: ProbeURL, number: Int) -> [UInt8] {
+        let header = { (name: String) in self.headers.first { $0.name.lowercased() == name } }
+        var builder = HTTPRequestBuilder(
+            method: self.effectiveMethod,
+            target: Self.expandPlaceholder(in: url.path, callNumber: number),
+            host: header("host")?.value ?? url.host
+        )
+        for (name, value) in self.headers where name.lowercased() != "host" {
+            builder.setHeader(name, Self.expandPlaceholder(in: value, callNumber: number))
+        }
+        let body = Self.expandPlaceholder(in: self.body ?? "", callNumber: number)
+        if header("content-type") == nil, body.hasPrefix("{") || body.hasPrefix("[") {
+            builder.setHeader("Content-Type", "application/json")
+        }
+        builder.setHeader("Connection", "close")
+        return builder.serialize(body: Array(body.utf8))
+    }
+
+    func accepts(status: Int) -> Bool {
+        (self.statuses.isEmpty ? [200...299] : self.statuses).contains { $0.contains(status) }
+    }
+}
+
+/// An HTTP URL on this machine's loopback interface.
+struct ProbeURL: Sendable {
+    let text: String
+    /// The host and port as written.
+    let host: String
+    let address: ListenAddress
+    let port: UInt16
+    /// The path with its query.
+    let path: String
+
+    init(_ text: String) throws(LineError) {
+        func invalidSettingError(_ problem: String) -> LineError {
+            LineError(message: "the probe's URL \(ExperimentReader.quoted(text)) \(problem)")
+        }
+        let alternative = "for anything else, give a command such as \"curl -fs URL\""
+        guard text.lowercased().hasPrefix("http://") else {
+            throw invalidSettingError("must start with http://; \(alternative)")
+        }
+        guard text.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F }) else {
+            throw invalidSettingError("contains a space or a character outside ASCII; percent-encode it")
+        }
+        let rest = text.dropFirst("http://".count).prefix { $0 != "#" }
+        let host = rest.prefix { $0 != "/" && $0 != "?" }
+        let parts = host.split(separator: ":", omittingEmptySubsequences: false)
+        let name = parts[0].lowercased()
+        let number = ["localhost", "0.0.0.0"].contains(name) ? "127.0.0.1" : name
+        guard number.hasPrefix("127."), let address = ListenAddress(number) else {
+            throw invalidSettingError("must name localhost or 127.0.0.1; \(alternative)")
+        }
+        guard parts.count <= 2, let port = parts.count == 1 ? 80 : UInt16(parts[1]), port > 0 else {
+            throw invalidSettingError("has an invalid port")
+        }
+        let path = rest[host.endIndex...]
+        (self.text, self.host, self.address, self.port) = (text, String(host), address, port)
+        self.path = (path.hasPrefix("/") ? "" : "/") + path
+    }
+}

@@ -1,0 +1,142 @@
+import CommandKit
+import EventLoop
+import ExperimentMetrics
+import Glibc
+import HTTPClient
+import Primitives
+import Topology
+
+/// Calls the user's service as a customer would, and records each outcome.
+///
+/// The calls are an open loop: each starts on schedule, on a connection or in a process of its own,
+/// however long the earlier ones take.
+@MainLoop final class ServiceProbe {
+    struct Failure: Equatable {
+        var text: String
+        var isTimeout = false
+        /// Whether waiting for the service to start cannot help.
+        var isPermanent = false
+    }
+
+    private let plan: ProbeSettings
+    private let environment: [String]
+    private let directory: String
+    private let loop: EventLoop
+    private var timer: LoopTimer?
+    private var nextStart: Nanoseconds = 0
+    private var number = 0
+    /// The scheduled calls by start; nil while a call is in flight.
+    private var slots: [ProbeCall?] = []
+    private var inFlight = 0
+    /// The number of scheduled calls that failed, by cause.
+    private(set) var failures: [String: Int] = [:]
+
+    init(_ plan: ProbeSettings, environment: [String], directory: String, on loop: EventLoop) {
+        (self.plan, self.environment, self.directory) = (plan, environment, directory)
+        self.loop = loop
+    }
+
+    /// The calls that started before the oldest one in flight.
+    var calls: [ProbeCall] { self.slots.prefix { $0 != nil }.compactMap { $0 } }
+
+    /// Makes one call that is not recorded, and returns its failure.
+    func tryOnce() async -> Failure? {
+        await withCheckedContinuation { continuation in
+            self.callService { continuation.resume(returning: $0) }
+        }
+    }
+
+    func start() {
+        let interval = .seconds(1) / Nanoseconds(self.plan.callsPerSecond)
+        self.nextStart = self.loop.now
+        self.timer = self.loop.startTimer(afterNanoseconds: 0, everyNanoseconds: interval / 2) {
+            // Calls that a stall of this process has missed are not sent in one burst.
+            self.nextStart = max(self.nextStart, self.loop.now - min(self.loop.now, 5 * interval))
+            while self.nextStart <= self.loop.now {
+                self.nextStart += interval
+                self.startRecordedCall()
+            }
+        }
+    }
+
+    /// Starts no more calls, and waits for those in flight.
+    func stop() async {
+        self.timer.take()?.cancel()
+        while self.inFlight > 0 { await self.loop.sleep(milliseconds: 10) }
+    }
+
+    private func startRecordedCall() {
+        let (slot, start) = (self.slots.count, self.loop.now)
+        self.slots.append(nil)
+        self.inFlight += 1
+        self.callService { failure in
+            self.inFlight -= 1
+            let outcome: ProbeCall.Outcome =
+                failure.map { $0.isTimeout ? .timedOut : .failed } ?? .succeeded
+            self.slots[slot] = ProbeCall(HistoryInterval(start, self.loop.now), outcome)
+            if let failure { self.failures[failure.text, default: 0] += 1 }
+        }
+    }
+
+    // MARK: One call
+
+    private var timeout: Failure {
+        let limit = Quantity.format(nanoseconds: self.plan.timeout)
+        return Failure(text: "no response within \(limit)", isTimeout: true)
+    }
+
+    private func callService(_ done: @escaping (Failure?) -> Void) {
+        self.number += 1
+        switch self.plan.target {
+        case .url(let url): self.sendHTTPRequest(to: url, completion: done)
+        case .command(let line): self.runCommand(ProbeSettings.expandPlaceholder(in: line, callNumber: self.number), completion: done)
+        }
+    }
+
+    private func sendHTTPRequest(to url: ProbeURL, completion done: @escaping (Failure?) -> Void) {
+        self.loop.sendHTTPRequest(
+            self.plan.makeRequest(to: url, number: self.number),
+            port: url.port,
+            at: url.address,
+            ofAnyUser: true,
+            timeout: self.plan.timeout,
+            readsUntilClose: true
+        ) { result in
+            switch result {
+            case .success(let response):
+                let status = response.status
+                done(self.plan.accepts(status: status) ? nil : Failure(text: "HTTP \(status)"))
+            case .failure(.timedOut): done(self.timeout)
+            case .failure(let failure): done(Failure(text: failure.description))
+            }
+        }
+    }
+
+    private func runCommand(_ line: String, completion done: @escaping (Failure?) -> Void) {
+        let null = open("/dev/null", O_WRONLY | O_CLOEXEC)
+        defer { close(null) }
+        var command = ChildProcess.Command("/bin/sh", ["-c", line], output: null)
+        (command.environment, command.directory) = (self.environment, self.directory)
+        command.terminateWithParent(signal: "KILL")
+        var timer: LoopTimer?
+        var hasTimedOut = false
+        do throws(LoopError) {
+            let process = try self.loop.spawn(command) { status, signal in
+                timer?.cancel()
+                if hasTimedOut { return done(self.timeout) }
+                guard status != 0 || signal != 0 else { return done(nil) }
+                // A shell exits with these if it cannot find or execute a command.
+                let isMissing = status == 126 || status == 127
+                let text = signal == 0 ? "exit status \(status)" : "killed by signal \(signal)"
+                let cause = isMissing ? " (command not found or not executable)" : ""
+                done(Failure(text: text + cause, isPermanent: isMissing))
+            }
+            timer = self.loop.startTimer(afterNanoseconds: self.plan.timeout) {
+                hasTimedOut = true
+                process.killWithDescendants()
+            }
+        } catch {
+            done(Failure(text: error.description))
+        }
+    }
+}

@@ -1,0 +1,38 @@
+import CommandKit
+import JSON
+import YAML
+
+/// `atoll run` alone: lists the experiments that it finds by name.
+enum ListExperimentsCommand {
+    /// Whether the command names nothing to run or to measure.
+    static func isRequested(by command: ParsedCommand) -> Bool {
+        command.positionals.isEmpty && command.program.isEmpty
+            && command.options.allSatisfy { $0.name == "--json" }
+    }
+
+    static func run(_ command: ParsedCommand, _ console: Console) -> Int32 {
+        let files = ExperimentFiles.standard
+        let experiments = files.names.map { name in
+            let bytes = try? ExperimentFiles.readFile(at: files.resolvePath(of: name))
+            let root = bytes.flatMap { try? YAMLParser.parseDocument(in: $0) }
+            return (name: name, title: root?["title"]?.text ?? "")
+        }
+        guard !command.hasOption("--json") else {
+            let rows = experiments.map { ["name": .string($0), "title": .string($1)] as JSONValue }
+            console.print(["experiments": .array(rows)] as JSONValue)
+            return ExitCode.success
+        }
+        var table = ReportTable(indent: 2)
+        for (name, title) in experiments { table.addRow([.plain(name), .dim(title)]) }
+        console.print(
+            "Experiments:\n" + table.rendered(console.style) + """
+
+                Run one:            atoll run lose-a-region
+                Test your program:  atoll run -- npm test
+                Test your service:  atoll run --probe http://localhost:8080/ -- npm start
+
+                """
+        )
+        return ExitCode.success
+    }
+}

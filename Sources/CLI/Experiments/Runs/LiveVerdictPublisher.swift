@@ -1,0 +1,185 @@
+import CommandKit
+import ControlAPI
+import EventLoop
+import ExperimentMetrics
+import JSON
+import Primitives
+import TemporaryClusters
+import UserText
+
+/// Publishes an experiment's expectations and their current values to the dashboard.
+///
+/// It computes the report's metrics repeatedly from the history so far.
+@MainLoop final class LiveVerdictPublisher {
+    enum State: String { case preparing, running, settling }
+
+    /// The run's state that the history does not contain.
+    struct RunSnapshot: Sendable {
+        var state = State.preparing
+        var events = RunEvents()
+        /// The start of the first fault, on the reference clock.
+        var faultAt: Nanoseconds?
+        /// The regions whose requests are failing; nil before the first request.
+        var unserved: [String]?
+        var waiting: Int?
+    }
+
+    private typealias ExpectationStatus = SupervisorAPI.ExperimentProgress.Expectation
+
+    private let plan: ExperimentPlan
+    private let cluster: TestClusterHandle
+    private let previous: JSONValue?
+    /// `lose-a-region-3`.
+    private let run: String
+    private let loop: EventLoop
+    private let takeSnapshot: () -> RunSnapshot
+    /// Returns the generated load's attempts so far; nil for a program.
+    private let attempts: () -> [ClientAttempt]?
+    private var isOver = false
+    private var isBusy = false
+    private var isRejected = false
+    /// Called if another run is already publishing to the dashboard.
+    var onRejection: () -> Void = {}
+    private var lines: [ExpectationStatus]
+    /// Whether the experiment has limits on downtime, and all of them have been exceeded.
+    private(set) var isDowntimeExceeded = false
+
+    private static let interval: Nanoseconds = .seconds(1)
+    /// Limits measuring to a twentieth of the time, to leave the CPU to the cluster.
+    private static let share: Nanoseconds = 20
+
+    init(
+        _ plan: ExperimentPlan,
+        _ cluster: TestClusterHandle,
+        of directory: RunDirectory,
+        on loop: EventLoop,
+        attempts: @escaping () -> [ClientAttempt]?,
+        takeSnapshot: @escaping () -> RunSnapshot
+    ) {
+        self.plan = plan
+        self.cluster = cluster
+        self.previous = directory.previous?.report
+        self.run = directory.folder
+        self.loop = loop
+        self.takeSnapshot = takeSnapshot
+        self.attempts = attempts
+        self.lines = []
+        self.lines = plan.expectations.map { self.makeExpectationStatus($0, reading: nil) }
+    }
+
+    func startPublishing() {
+        MainLoop.startTask {
+            var measuredAt: Nanoseconds = 0
+            var cost: Nanoseconds = 0
+            while !self.isOver {
+                self.isBusy = true
+                let latest = self.takeSnapshot()
+                // The end of an outage may depend on the result, so it must not be put off.
+                let isUrgent =
+                    self.plan.healsAtLimit && !self.isDowntimeExceeded
+                    && latest.unserved?.isEmpty == false
+                if latest.faultAt != nil, isUrgent || self.loop.now > measuredAt + Self.share * cost
+                {
+                    let begun = self.loop.now
+                    await self.updateExpectations(latest.events)
+                    (measuredAt, cost) = (self.loop.now, self.loop.now - begun)
+                }
+                if !self.isOver {
+                    let snapshot = self.takeSnapshot()
+                    await self.publish(snapshot, state: snapshot.state.rawValue)
+                }
+                self.isBusy = false
+                await self.loop.sleep(milliseconds: Self.interval / 1_000_000)
+            }
+        }
+    }
+
+    func stopPublishing() { self.isOver = true }
+
+    /// Publishes the final verdict.
+    func publishFinalVerdict(_ verdict: ExperimentVerdict) async {
+        self.isOver = true
+        // An update in flight would overwrite the final one.
+        while self.isBusy { await self.loop.sleep(milliseconds: 10) }
+        self.lines = verdict.lines.map { line in
+            let result = line.result.word == "undecided" ? "open" : line.result.word
+            return self.makeExpectationStatus(line.text, limit: line.limit, measured: line.measured, result: result)
+        }
+        await self.publish(self.takeSnapshot(), state: verdict.result.word)
+    }
+
+    /// The record may lack requests that are more recent than this.
+    private static let recordingDelay: Nanoseconds = .milliseconds(500)
+
+    /// Measures the record as it is by now on another thread; nil if it cannot be read.
+    func measureHistory<Value: Sendable>(
+        _ events: RunEvents,
+        _ read: @escaping @Sendable (RunMeasurements) -> Value
+    ) async -> Value? {
+        var events = events
+        events.attempts = self.attempts()
+        let (records, now) = (self.cluster.records, self.loop.now)
+        events.observation.until = events.observation.until ?? now - Self.recordingDelay
+        return await BackgroundWork.run(on: self.loop) { [events] in
+            let since = events.firstRequest ?? 0
+            return try? read(
+                RealClusterRun.measureHistory(files: records, events: events, since: since, now: now, isLive: true)
+            )
+        }
+    }
+
+    private func updateExpectations(_ events: RunEvents) async {
+        let (plan, expectations) = (self.plan, self.plan.expectations)
+        let readings = await self.measureHistory(events) { found in
+            let measures = plan.addingAlarmResults(to: found)
+            return expectations.map { measures.measureMetric($0.subject) }
+        }
+        guard let readings else { return }
+        self.lines = zip(expectations, readings).map { self.makeExpectationStatus($0, reading: $1) }
+        let limits = zip(expectations, readings).filter {
+            [.rto, .unavailable].contains($0.0.subject.metric)
+        }
+        self.isDowntimeExceeded =
+            !limits.isEmpty && limits.allSatisfy { $0.isPermanentlyViolated(by: $1) }
+    }
+
+    /// Describes an expectation, which counts as failed early only if it can no longer pass.
+    private func makeExpectationStatus(_ expectation: Expectation, reading: MetricReading?) -> ExpectationStatus {
+        let unit = expectation.subject.unit
+        let hasFailed = reading.map { expectation.isPermanentlyViolated(by: $0) } ?? false
+        return self.makeExpectationStatus(
+            expectation.text,
+            limit: RunMetricFormat.format(expectation.limit, unit: unit),
+            measured: reading.flatMap { $0.value == nil ? nil : RunMetricFormat.format($0, unit: unit) },
+            result: hasFailed ? "broken" : "open"
+        )
+    }
+
+    private func makeExpectationStatus(
+        _ text: String,
+        limit: String,
+        measured: String?,
+        result: String
+    ) -> ExpectationStatus {
+        let former = self.previous?.arrayMember("expectations").first { $0["text"]?.string == text }
+        return ExpectationStatus {
+            ($0.text, $0.limit, $0.measured, $0.result) = (text, limit, measured, result)
+            $0.previous = former?["measured"]?.string
+        }
+    }
+
+    private func publish(_ snapshot: RunSnapshot, state: String) async {
+        let progress = SupervisorAPI.ExperimentProgress {
+            ($0.title, $0.state, $0.faultAtNs) = (self.plan.title, state, snapshot.faultAt)
+            ($0.isServed, $0.unserved) = (snapshot.unserved?.isEmpty, snapshot.unserved ?? [])
+            $0.waiting = snapshot.waiting.map { UInt64(clamping: $0) }
+            ($0.expectations, $0.again) = (self.lines, "atoll replay " + Escape.shell(self.run))
+        }
+        // The run continues even if publishing fails.
+        let response = await self.cluster.publishProgress(progress)
+        if response == 409, !self.isRejected {
+            self.isRejected = true
+            self.onRejection()
+        }
+    }
+}

@@ -1,0 +1,203 @@
+import CommandKit
+import ControlAPI
+import EventLoop
+import ExperimentMetrics
+import Glibc
+import JSON
+import Primitives
+import SimCommands
+import TemporaryClusters
+import Topology
+
+/// Runs an experiment on real processes and measures its record.
+struct RealClusterRun {
+    let plan: ExperimentPlan
+    let progress: RunProgress
+    /// A cluster that runs already; nil for one of its own.
+    let cluster: String?
+
+    private struct Outcome: Sendable {
+        var events: RunEvents
+        var measures: RunMeasurements
+        var verdict: ExperimentVerdict
+        var artifacts = Artifacts()
+    }
+
+    /// The JSON that other commands need from a run; nil where the cluster did not provide it.
+    struct Artifacts: Sendable {
+        var timeline: [UInt8]?
+        var traffic: [UInt8]?
+
+        /// Writes the files, replacing those of an earlier repetition.
+        func write(to directory: RunDirectory) {
+            for (bytes, path) in [(self.timeline, directory.timeline), (self.traffic, directory.traffic)] {
+                try? Files.remove(path)
+                if let bytes { try? Files.write(bytes, to: path) }
+            }
+        }
+    }
+
+    /// Runs the experiment and returns its report and artifacts, then deletes its history and data.
+    func runAndReport(
+        in directory: RunDirectory,
+        identity: RunIdentity
+    ) throws(ClusterError) -> (report: JSONValue, kept: Artifacts, isInterrupted: Bool) {
+        defer {
+            try? Files.remove(directory.record)
+            try? Files.remove(directory.cluster)
+            try? Files.remove(directory.tablesInUse)
+        }
+        let result = try MainLoop.run { loop in await self.runExperiment(in: directory, on: loop) }
+        let outcome = try result.get()
+        let report = ReportBuilder(
+            identity: identity,
+            plan: self.plan,
+            events: outcome.events,
+            measures: outcome.measures,
+            verdict: outcome.verdict,
+            previous: directory.previous?.report
+        ).buildReport()
+        return (report, outcome.artifacts, outcome.events.isInterrupted)
+    }
+
+    @MainLoop private func runExperiment(
+        in directory: RunDirectory,
+        on loop: EventLoop
+    ) async -> Result<Outcome, ClusterError> {
+        do throws(ClusterError) {
+            let since = loop.now
+            let cluster: TestClusterHandle
+            var replication: ReplicationLagModel?
+            if let name = self.cluster {
+                cluster = try await TestClusterHandle.attach(toCluster: name, on: loop)
+                replication = try await self.checkSettings(of: cluster)
+            } else {
+                let count = DisplayFormat.pluralize(self.plan.topology.regions.count, "region")
+                self.progress.log("starting \(count)")
+                try self.prepareRunDirectory(directory)
+                cluster = try await TestClusterHandle.start(
+                    self.plan.topology,
+                    in: directory,
+                    isImmediate: self.plan.isImmediate,
+                    replication: self.plan.chosenReplication,
+                    avoiding: self.plan.probe?.port,
+                    on: loop
+                )
+            }
+            self.progress.log("dashboard  http://127.0.0.1:\(cluster.state.controlPort)")
+            let run = ExperimentRun(self.plan, directory, cluster, self.progress, on: loop)
+            do throws(ClusterError) {
+                var events = try await run.run()
+                events.replication = replication
+                let traffic = await cluster.fetchTrafficUsage()
+                var outcome = try await self.computeVerdict(
+                    events: events,
+                    records: cluster.records,
+                    since: cluster.isOwn ? 0 : since,
+                    on: loop
+                )
+                outcome.artifacts.traffic = traffic
+                await run.verdict.publishFinalVerdict(outcome.verdict)
+                let seconds = cluster.isOwn ? Self.day : (loop.now - since) / 1_000_000_000 + 1
+                // The verdict does not depend on the timeline.
+                outcome.artifacts.timeline = await cluster.fetchTimeline(lastSeconds: seconds)
+                await run.releaseCluster()
+                return .success(outcome)
+            } catch {
+                await run.releaseCluster()
+                throw error
+            }
+        } catch {
+            return .failure(error)
+        }
+    }
+
+    /// Rejects a running cluster whose settings contradict the plan, and returns its model.
+    @MainLoop private func checkSettings(of cluster: TestClusterHandle) async throws(ClusterError)
+        -> ReplicationLagModel
+    {
+        let status = try await cluster.call(SupervisorAPI.status)
+        let model = ReplicationLagModel(reported: status.replication)
+        if let delay = self.plan.chosenReplication, delay != model.delay {
+            let name = ReplicationLagModel(delay).name
+            throw ClusterError(
+                "the experiment's replication is \(name), but that of \(cluster.state.name) is "
+                    + model.name,
+                hint: "Omit --cluster, or restart the cluster: atoll up --replication \(name)"
+            )
+        }
+        // At another scale the times of the file would mean something else.
+        let (time, factor) = (self.plan.time, status.time ?? 1)
+        guard factor != time.factor else { return model }
+        throw ClusterError(
+            "the experiment's time scale is ×\(time.factor), but \(cluster.state.name) "
+                + "runs at ×\(factor)",
+            hint: "Add --time x\(factor), or restart the cluster: atoll up --time x\(time.factor)"
+        )
+    }
+
+    /// Computes the verdict while the cluster still runs, so that the dashboard can show it.
+    @MainLoop private func computeVerdict(
+        events: RunEvents,
+        records: [String],
+        since: Nanoseconds,
+        on loop: EventLoop
+    ) async throws(ClusterError) -> Outcome {
+        let (plan, now) = (self.plan, loop.now)
+        return try await BackgroundWork.run(on: loop) {
+            Result { () throws(ClusterError) in
+                let found = try Self.measureHistory(files: records, events: events, since: since, now: now)
+                let measures = plan.addingAlarmResults(to: found)
+                let verdict = ExperimentVerdict(plan, events, measures)
+                return Outcome(events: events, measures: measures, verdict: verdict)
+            }
+        }.get()
+    }
+
+    /// A number of seconds that exceeds any timeline's length.
+    private static let day: UInt64 = 86_400
+
+    private func prepareRunDirectory(_ directory: RunDirectory) throws(ClusterError) {
+        do throws(FileError) {
+            try Files.write(self.plan.topologyText, to: directory.topology)
+            try Files.createDirectory(directory.record)
+        } catch {
+            throw ClusterError(error.description, hint: "Check free disk space: df -h .")
+        }
+    }
+
+    /// Measures the parts of a growing record up to `now`, the time before it is read.
+    ///
+    /// With `isLive`, a request that is still waiting counts as unanswered until `now`.
+    static func measureHistory(
+        files records: [String],
+        events: RunEvents,
+        since: Nanoseconds,
+        now: Nanoseconds,
+        isLive: Bool = false
+    ) throws(ClusterError) -> RunMeasurements {
+        let (log, names) = try ExperimentRunLog.load(files: records, until: now)
+        let stoppedAt = events.programStoppedAt ?? .max
+        var attempts = (events.attempts ?? log.attempts).filter {
+            // Ignore requests that had not timed out by now, or by the time their program was
+            // stopped.
+            let isOpen = $0.end == .max || $0.outcome == .none && $0.end >= stoppedAt
+            return !isOpen || $0.start + ClientAttempt.timeout < min($0.end, now)
+        }
+        for index in attempts.indices where isLive && attempts[index].end == .max {
+            attempts[index].end = now
+        }
+        return RunMeasurements(
+            log,
+            names,
+            attempts: attempts,
+            isOpenLoop: events.attempts != nil,
+            undelivered: events.undelivered,
+            tableStepResults: events.findings,
+            caches: events.caches,
+            routes: events.routes,
+            observation: events.observation,
+            since: max(since, events.firstRequest ?? 0)
+        )
+    }
+}

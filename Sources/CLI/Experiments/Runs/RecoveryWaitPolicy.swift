@@ -1,0 +1,55 @@
+import ExperimentMetrics
+import Primitives
+
+/// Decides how long a run keeps its traffic going after the last step.
+struct RecoveryWaitPolicy: Sendable {
+    private let start: Nanoseconds
+    private let subjects: [MetricSelector]
+    private let limit: Nanoseconds
+    private let mayFailBack: Bool
+    let earliestEnd: Nanoseconds
+
+    /// Clients get at least this long, also after their failback.
+    private static let least: Nanoseconds = .seconds(2)
+    /// After a region is lost permanently, a client may still stall each time it retries there.
+    private static let leastAfterLoss: Nanoseconds = .seconds(10)
+    private static let failbackMax: Nanoseconds = .seconds(10)
+
+    init(_ plan: ExperimentPlan, since start: Nanoseconds) {
+        let subjects = plan.expectations.map(\.subject).filter { $0.metric == .rto }
+        self.start = start
+        self.subjects = subjects + (plan.probe == nil ? [] : [MetricSelector(.rto)])
+        self.limit = plan.recoveryLimit ?? 0
+        self.mayFailBack = !plan.hasLoad && plan.lostRegions.isEmpty
+        self.earliestEnd = start + (plan.lostRegions.isEmpty ? Self.least : Self.leastAfterLoss)
+    }
+
+    /// Whether the run waits long enough to conclude that a recovery never came.
+    var awaitsRecovery: Bool { self.subjects.contains { $0.region == nil } }
+
+    func isOverdue(at now: Nanoseconds) -> Bool {
+        now > self.start + ExperimentLimits.recoveryWait.lowerBound
+    }
+
+    /// Returns what the run is still waiting for; nil if it can end.
+    func reasonToWait(_ measures: RunMeasurements, at now: Nanoseconds) -> String? {
+        let down = self.subjects.flatMap(measures.measureDowntimes).compactMap(\.unfinished)
+        // While the limit may still be met, a later recovery changes the verdict.
+        let isOpen =
+            down.contains { now - $0.from <= self.limit + Self.least }
+            && now < self.start + ExperimentLimits.recoveryWait.upperBound
+        if !down.isEmpty, isOpen || !self.isOverdue(at: now) {
+            return "waiting for the clients to recover"
+        }
+        guard self.mayFailBack, measures.healedAt != nil else { return nil }
+        let reason =
+            "waiting up to \(Self.failbackMax / .seconds(1)) s for the clients to fail back"
+        if let time = measures.failbackTime {
+            return now < min(time, self.start + Self.failbackMax) + Self.least ? reason : nil
+        }
+        let isServed = measures.attempts.contains {
+            $0.outcome == .served && $0.end + Self.least > now
+        }
+        return isServed && now < self.start + Self.failbackMax ? reason : nil
+    }
+}

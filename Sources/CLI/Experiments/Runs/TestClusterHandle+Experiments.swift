@@ -1,0 +1,76 @@
+public import CommandKit
+import ControlAPI
+import DNSFailover
+public import EventLoop
+import ExperimentMetrics
+import Glibc
+public import Primitives
+public import TemporaryClusters
+public import Topology
+
+/// The operations on a cluster that only experiments and demos need.
+extension TestClusterHandle {
+    /// Starts a cluster with empty tables on free ports; it ends with this process.
+    ///
+    /// With a record it takes longer to end.
+    public static func start(
+        _ topology: Topology,
+        in directory: RunDirectory,
+        isRecorded: Bool = true,
+        isImmediate: Bool = false,
+        replication: ReplicationDelay? = nil,
+        avoiding port: UInt16? = nil,
+        on loop: EventLoop
+    ) async throws(ClusterError) -> TestClusterHandle {
+        var launch = ClusterLaunchOptions(
+            topologyFile: directory.topology,
+            name: topology.name,
+            root: directory.cluster,
+            log: directory.clusterLog,
+            record: directory.record,
+            isRecorded: isRecorded,
+            isImmediate: isImmediate,
+            firstPortOffset: self.firstPortOffset(avoiding: port)
+        )
+        if let replication { launch.options = ["--replication", replication.text] }
+        return try await self.start(topology, options: launch, on: loop)
+    }
+
+    /// The user's program starts after the cluster, and often listens on 8000, 9000 or 10000.
+    ///
+    /// A cluster takes a block of 500 ports that starts at 8000 plus its offset. The search for a
+    /// free block goes upward, so it starts above `port` if it could reach that.
+    private static func firstPortOffset(avoiding port: UInt16?) -> Int {
+        let first = 5 + Int(getpid()) % 20
+        let block = port.map { (Int($0) - 8_000) / 500 } ?? 0
+        return ((first..<first + 10).contains(block) ? block + 1 : first) * 500
+    }
+
+    /// Waits until every region's health check state reflects the current tables.
+    func awaitHealthChecks() async throws(ClusterError) {
+        var route = try await self.call(SupervisorAPI.routing, timeoutMilliseconds: 10_000)
+        for _ in 0...route.threshold {
+            await self.loop.sleep(milliseconds: route.intervalMs + route.timeoutMs)
+            route = try await self.call(SupervisorAPI.routing, timeoutMilliseconds: 10_000)
+            if route.regions.allSatisfy({ $0.streak == 0 }) { return }
+        }
+    }
+
+    /// Compares the regions once replication has caught up, or after a minute.
+    func compareRegions() async throws(ClusterError) -> SupervisorAPI.Diff.Outcome {
+        try await self.call(SupervisorAPI.diff, .init { $0.waitMs = 60_000 }).result
+    }
+
+    /// Returns the global endpoint's recent routing changes.
+    func routeChanges() async -> [RouteChange] {
+        guard let status = try? await self.call(SupervisorAPI.routing, timeoutMilliseconds: 10_000)
+        else {
+            return [RouteChange(.logTruncated, at: .max)]
+        }
+        let events: [RouteEvent] = status.events.compactMap {
+            guard let kind = RouteEvent.Kind(rawValue: $0.kind) else { return nil }
+            return RouteEvent(at: Instant(nanoseconds: $0.at), kind, $0.region)
+        }
+        return RouteChange.makeChanges(from: events)
+    }
+}

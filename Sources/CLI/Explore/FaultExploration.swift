@@ -1,0 +1,383 @@
+import CommandKit
+import EventLoop
+import Glibc
+import TemporaryClusters
+import UserText
+
+/// One exploration: it alternates between first runs of tests and the trials that those allow.
+@MainLoop final class FaultExploration {
+    private static let pairsPerTestMax = 50
+    /// The time by which trials may get ahead of first runs.
+    private static let trialLeadMax: Int64 = 8_000_000_000
+    /// The age at which a recording with times is renewed, since a lease in it may have expired.
+    private static let recordingAgeMax: UInt64 = 10_000_000_000
+    private static let saveInterval: UInt64 = 5_000_000_000
+
+    private let options: ExploreOptions
+    /// The folder for replay files and logs.
+    private let folder: String
+    private let loop: EventLoop
+    private let progressBar: ProgressBar
+    private let start: UInt64
+    private var jobs: [TestWorker] = []
+    private var plan: TestSuitePlan
+    private var progressFile: ProgressFile?
+    private var savedAt: UInt64
+    /// The time spent on first runs minus that spent on trials, which stays near zero.
+    private var timeBalance: Int64 = 0
+    private var busyJobCount = 0
+    private var cleanTrials: [Trial] = []
+    /// The pairs that are left; nil until the single faults have been tried.
+    private var pairs: ArraySlice<Trial>?
+    private var failure: ClusterError?
+    private var report: Report
+
+    init(_ options: ExploreOptions, folder: String, on loop: EventLoop) {
+        (self.options, self.folder, self.loop) = (options, folder, loop)
+        (self.start, self.savedAt) = (loop.now, loop.now)
+        (self.progressBar, self.report, self.plan) = (
+            ProgressBar(on: loop), Report(options), TestSuitePlan(options)
+        )
+    }
+
+    /// Explores the command, or repeats one finding.
+    func run(replaying finding: Finding?) async -> Report {
+        for number in InheritedProcessState.stopSignals {
+            _ = try? self.loop.onSignal(number) {
+                self.report.isInterrupted = true
+                for job in self.jobs { job.interrupt() }
+            }
+        }
+        do throws(ClusterError) {
+            if finding == nil { self.progressFile = ProgressFile(in: self.folder, self.options) }
+            while self.jobs.count < (finding == nil ? self.options.jobs : 1) {
+                self.jobs.append(try await TestWorker(self.options, on: self.loop))
+                if self.report.isInterrupted { throw ClusterError("interrupted", hint: "") }
+            }
+            try await self.discoverTests()
+            if let finding { try await self.replayFinding(finding) } else { try await self.exploreAllTests() }
+        } catch {
+            if !self.report.isInterrupted { self.report.problem = .init(error) }
+        }
+        self.progressBar.stopAndClear()
+        var tolerated: Set<String> = []
+        _ = await MainLoop.concurrentMap(self.jobs) { _ = tolerated.insert(await $0.stop()) }
+        Files.write(Array(tolerated.joined().utf8), to: STDERR_FILENO)
+        (self.report.tests, self.report.requests) = (self.plan.testCount, self.plan.requestCount)
+        self.report.runs = self.jobs.map(\.trialRunCount).reduce(0, +)
+        self.report.finalizeFindings(seconds: Double((self.loop.now - self.start) / 1_000_000) / 1_000)
+        return self.report
+    }
+
+    private var shouldStop: Bool {
+        self.report.isInterrupted || self.failure != nil
+            || self.options.budget.map { self.loop.now - self.start > $0 } ?? false
+    }
+
+    private func exploreAllTests() async throws(ClusterError) {
+        if self.options.resumes, let saved = self.progressFile?.load() {
+            self.plan.resume(from: saved)
+            for finding in saved.findings {
+                self.report.addFinding(finding, accepting: self.options.accepted)
+            }
+        }
+        _ = await MainLoop.concurrentMap(self.jobs) { job in
+            while !self.shouldStop {
+                self.busyJobCount += 1
+                var hasWorked = true
+                do throws(ClusterError) { hasWorked = try await self.runNextStep(on: job) } catch {
+                    self.failure = self.failure ?? error
+                }
+                self.busyJobCount -= 1
+                self.updateProgress()
+                if hasWorked { continue }
+                // Another job's run may still add trials.
+                guard self.busyJobCount > 0 else { return }
+                await self.loop.sleep(milliseconds: 20)
+            }
+        }
+        let reason =
+            self.report.isInterrupted
+            ? "after the interrupt" : self.failure == nil ? "beyond the budget" : "after the error"
+        self.plan.summarize(into: &self.report, reasonToStop: reason)
+        let pairsReason =
+            self.options.budget == nil ? "(they use what is left of --budget)" : reason
+        self.report.recordSkipped((self.pairs ?? self.allPairs).count, unit: "pair", reason: "of faults \(pairsReason)")
+        if self.shouldStop, self.report.coverage?.isComplete == false {
+            self.report.canResume = self.saveProgress()
+        } else {
+            self.progressFile?.remove()
+        }
+        if let failure = self.failure { throw failure }
+        if !self.shouldStop || self.report.coverage?.isComplete == true {
+            try self.plan.checkHasRequests(notes: self.report.notes)
+        }
+    }
+
+    /// Does the most useful next step; returns false if there is none.
+    private func runNextStep(on job: TestWorker) async throws(ClusterError) -> Bool {
+        let (start, hasTests) = (self.loop.now, self.plan.hasUnseenTests)
+        if !hasTests, self.busyJobCount == 1 { self.plan.finishDiscovery() }
+        let required = self.plan.schedule.nextRequiredTrial(
+            after: job.latestTrialTest,
+            mayChangeTest: !hasTests || self.timeBalance >= 0,
+            // A slow test waits, because a cheaper one may reach the same call sites.
+            costMax: hasTests ? UInt64(max(0, self.timeBalance + Self.trialLeadMax) / 5) : .max
+        )
+        if required == nil, let test = self.plan.nextUnseenTest() {
+            self.recordFirstRun(try await job.runFirstBaseline(of: test), of: test)
+            self.timeBalance += Int64(self.loop.now - start)
+        } else if let candidate = required
+            ?? self.plan.schedule.nextRepeatTrial(after: job.latestTrialTest)
+        {
+            let result = try await self.runTrial(candidate.trial, at: candidate.goal.site, on: job)
+            self.plan.schedule.recordResult(of: candidate, result)
+            self.timeBalance -= Int64(self.loop.now - start)
+        } else {
+            if self.options.budget != nil, self.busyJobCount == 1 {
+                self.pairs = self.pairs ?? self.allPairs
+            }
+            guard let pair = self.pairs?.popFirst() else { return false }
+            _ = try await self.runTrial(pair, on: job)
+        }
+        return true
+    }
+
+    private var allPairs: ArraySlice<Trial> {
+        TrialScheduler.makeFaultPairs(
+            from: self.cleanTrials,
+            perTest: Self.pairsPerTestMax,
+            seed: self.options.seed
+        )[...]
+    }
+
+    private func updateProgress() {
+        self.progressBar.status = { [unowned self] in
+            let covered = self.plan.schedule.coveredGoals.count
+            return .init(
+                done: covered,
+                total: covered + self.plan.schedule.openGoals.count,
+                testsLeft: self.plan.unseenTestCount,
+                trials: self.report.trials
+            )
+        }
+        if self.loop.now - self.savedAt > Self.saveInterval { self.saveProgress() }
+    }
+
+    @discardableResult private func saveProgress() -> Bool {
+        self.savedAt = self.loop.now
+        var progress = self.plan.progress
+        progress.findings = self.report.findings + self.report.accepted + self.report.notes
+        return self.progressFile?.save(progress) ?? false
+    }
+
+    // MARK: Runs without faults
+
+    private func discoverTests() async throws(ClusterError) {
+        var found = try await TestDiscovery(on: self.jobs[0], self.options)
+        try found.selectTests(self.options.tests)
+        self.report.runner = found.runner
+        self.report.isPytest = found.runner == TestList.pytest
+        for job in self.jobs { job.hasSeveralRunners = found.lists.count > 1 }
+        for list in found.lists { self.plan.enqueueTests(list) }
+        for notice in self.jobs[0].adapter?.notices ?? [] { self.progressBar.printLine("atoll: " + notice) }
+        guard let runner = found.runner else {
+            return try self.treatCommandAsOneTest(found.rest ?? Run())
+        }
+        let count = DisplayFormat.pluralize(
+            self.plan.unseenTestCount,
+            self.options.runner.runsFiles ? "file" : "test"
+        )
+        if !self.report.isPytest {
+            self.progressBar.printLine("exploring \(count) one by one, through \(runner)")
+        }
+        // A step that fails can hide further runners.
+        if let rest = found.rest, !rest.requests.isEmpty || rest.hasFailed {
+            self.plan.unlistedStepCount += 1
+        }
+        if let problem = found.rest?.problem {
+            self.report.recordSkipped(
+                1,
+                unit: "command",
+                reason: "to its end, because it fails after its runner: \(problem)"
+            )
+        }
+    }
+
+    private func treatCommandAsOneTest(_ first: Run) throws(ClusterError) {
+        try self.requirePassingRun(first, of: "the command")
+        self.recordFirstRun(first, of: nil)
+        guard !self.options.isWholeCommand else { return }
+        if self.options.command.contains(where: { $0.hasSuffix("pytest") }) {
+            self.report.recordSkipped(
+                1,
+                unit: "command",
+                reason: "test by test, because pytest did not load Atoll's plugin"
+            )
+        } else if let name = self.options.adapter?.rawValue {
+            let reason =
+                self.jobs[0].adapter?.notices.first
+                ?? "it found no runner that it knows (see --list-tests)"
+            self.report.recordSkipped(
+                1,
+                unit: "command",
+                reason: "test by test, because the \(name) adapter did not attach: \(reason)"
+            )
+        }
+    }
+
+    private func recordFirstRun(_ first: Run, of test: String?) {
+        self.progressFile?.recordSourceHashes(of: first)
+        self.plan.recordFirstRun(first, of: test)
+        if let failure = first.scheduledFailure {
+            let text = "It fails when its threads take turns: \(failure.problem)"
+            self.reportFinding(Finding(.flaky, of: test, text), log: failure.log)
+        }
+        guard let problem = first.problem else { return }
+        self.reportFinding(Finding(.failingTest, of: test, problem), log: first.log)
+    }
+
+    /// Runs a test a second time before its first trial; returns nil if it cannot be repeated.
+    private func makeTrialRunner(for trial: Trial, on job: TestWorker) async throws(ClusterError) -> FaultTrialRunner? {
+        let test = trial.test
+        job.latestTrialTest = test
+        if self.plan.baselines[test] == nil, let first = self.plan.firstRuns[test] {
+            let second = try await job.runSecondBaseline(of: test, first: first, level: self.plan.level)
+            self.plan.recordSecondRun(second, of: test)
+            if let problem = second.problem {
+                self.reportFinding(
+                    Finding(.flaky, of: test, "It passed only once: \(problem)"),
+                    log: second.log
+                )
+                if test == nil { try self.requirePassingRun(second, of: "the second run of the command") }
+            }
+        }
+        if let first = self.plan.baselines[test]?.first,
+            let script = CompetingCallScript(trial.injections[0], in: first),
+            self.loop.now - first.endedAt > Self.recordingAgeMax + 3 * first.nanoseconds,
+            script.requests.contains(where: { $0.body.pieces.contains(where: \.isTime) })
+        {
+            let settings = RequestInterceptor.Settings(like: first, level: self.plan.level)
+            self.plan.refreshBaseline(
+                with: try await job.runTest(test, settings, timeout: self.options.baselineTimeout),
+                of: test
+            )
+        }
+        return self.plan.baselines[test].map {
+            FaultTrialRunner(job: job, baseline: $0, options: self.options, level: self.plan.level)
+        }
+    }
+
+    private func requirePassingRun(_ run: Run, of name: String) throws(ClusterError) {
+        guard run.problem != nil else { return }
+        let cause =
+            run.blocker.map { [$0] }
+            ?? (run.outcome == .hung ? ["It did not end."] : run.log.lastLines(20))
+        throw ClusterError(
+            (["\(name) fails without any fault"] + cause).joined(separator: "\n  "),
+            hint:
+                "It must pass on an empty cluster: atoll exec -- \(self.options.command.shellLine)"
+        )
+    }
+
+    // MARK: Trials
+
+    /// Runs and classifies one trial; `site` is the call site that its fault targets.
+    private func runTrial(_ trial: Trial, at site: String? = nil, on job: TestWorker)
+        async throws(ClusterError) -> TrialScheduler.Result
+    {
+        guard let runner = try await self.makeTrialRunner(for: trial, on: job) else {
+            return .missed(reason: TestSuitePlan.flakyReason)
+        }
+        let (run, finding) = try await runner.runWithCleanRetry(trial)
+        if let blocker = run.blocker {
+            let reason = "because a table cannot be global: \(blocker)"
+            self.report.recordSkipped(1, unit: "trial", reason: reason)
+            return self.options.assumesGlobalTables ? .missed(reason: reason) : .impossible
+        }
+        let (injection, usual) = (trial.injections[0], runner.baseline.first)
+        let target = run.requestIndex(of: injection.target).map { run.requests[$0] }
+        // Without call sites, the site label has a key pattern, which generated keys can change.
+        let isOnTarget =
+            injection.rival != nil || injection.preemptions != nil
+            ? !run.appliedInjections.isEmpty : target.map { $0.site == nil || $0.siteLabel == site } ?? false
+        let strayed = TrialScheduler.Result.missed(reason: "because reruns send other requests")
+        guard !run.appliedInjections.isEmpty else {
+            self.report.recordSkipped(1, unit: "trial", reason: "whose fault could not take place")
+            if let rival = injection.rival, let error = run.race.rivalError {
+                return rival.isSameCall
+                    ? .missed(reason: "because a recorded write cannot be repeated: \(error)")
+                    : .impossible
+            }
+            let usualError = usual.requestIndex(of: injection.target).flatMap { usual.requests[$0].error }
+            return isOnTarget && target?.error == usualError && injection.heldFrom == nil
+                ? .impossible : strayed
+        }
+        let result =
+            run.isTruncated
+            ? .missed(reason: TestSuitePlan.truncationReason) : isOnTarget ? .covered : strayed
+        self.report.trials += 1
+        if run.outcome == .hung {
+            self.plan.schedule.stopRepeating(injection.effect, in: trial.test)
+        }
+        if run.isFork { self.report.forkedTrials += 1 }
+        guard var finding else {
+            if trial.injections.count == 1 { self.cleanTrials.append(trial) }
+            if result == .covered { self.plan.readiness.recordTrial(injection, finding: nil, baseline: usual) }
+            return result
+        }
+        let known = self.report.representative(of: finding, accepting: self.options.accepted)
+        if self.report.countsAsFailure(finding), known.map(finding.outranks) != false {
+            finding = try await runner.confirmFinding(finding, of: trial, isHang: run.outcome == .hung)
+            // Another trial has already confirmed this group.
+            if finding.class == .flaky, let known { finding = known }
+        }
+        self.reportFinding(finding, log: run.log)
+        if trial.injections.count == 1 { self.plan.readiness.recordTrial(injection, finding: finding, baseline: usual) }
+        return finding.class == .flaky ? .missed(reason: TestSuitePlan.flakyReason) : result
+    }
+
+    /// Adds a finding or note to the report, writes the files of its group, and prints a new one.
+    private func reportFinding(_ finding: Finding, log: String) {
+        let accepted = self.options.accepted
+        let known = self.report.representative(of: finding, accepting: accepted)
+        guard known.map(finding.outranks) != false else {
+            return self.report.addFinding(finding, accepting: accepted)
+        }
+        var finding = finding
+        do throws(FileError) {
+            try FindingFiles.writeLogAndReplayFile(&finding, log: log, self.options, in: self.folder)
+        } catch {
+            self.failure = ClusterError(error)
+        }
+        self.report.addFinding(finding, accepting: accepted)
+        guard known == nil, self.report.countsAsFailure(finding), self.progressFile != nil else { return }
+        if !finding.isAccepted(by: accepted) {
+            self.progressBar.printLine("found  \(finding.class.rawValue)  \(finding.location)")
+        } else if !finding.isAccepted(by: accepted.filter { !$0.hasSuffix(Finding.anySiteSuffix) })
+        {
+            self.progressBar.printLine(
+                "atoll: a line without a call site accepts \(finding.location)\n"
+                    + "  It also hides new call sites. Delete it, and run with --accept."
+            )
+        }
+    }
+
+    private func replayFinding(_ finding: Finding) async throws(ClusterError) {
+        let (job, hint) = (
+            self.jobs[0], "Explore it again: atoll explore -- \(self.options.command.shellLine)"
+        )
+        if let test = finding.test, self.report.runner != nil {
+            self.recordFirstRun(try await job.runFirstBaseline(of: test), of: test)
+        }
+        self.plan.finishDiscovery()
+        guard let trial = finding.trial,
+            let runner = try await self.makeTrialRunner(for: trial, on: job)
+        else {
+            throw ClusterError("the finding's test is gone, or cannot be repeated", hint: hint)
+        }
+        let (run, result) = try await runner.replayTrial(trial, hint: hint)
+        self.report.trials = 1
+        if let result { self.reportFinding(result, log: run.log) }
+    }
+}

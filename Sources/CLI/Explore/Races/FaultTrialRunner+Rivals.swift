@@ -1,0 +1,76 @@
+import CommandKit
+
+/// Runs the serial orders with which a race or a crash is compared.
+extension FaultTrialRunner {
+    /// Judges a run with a rival, and removes its hit if no comparison is possible.
+    func classifyRaceOrCrash(in run: inout Run, of trial: Trial, _ script: CompetingCallScript, mayFork: Bool)
+        async throws(ClusterError) -> Finding?
+    {
+        guard run.blocker == nil, !run.race.callRequests.isEmpty else { return nil }
+        guard run.race.rivalError == nil else {
+            // A condition has made the rival lose against the call's earlier writes.
+            if run.race.reachedTarget, script.rival.isSameCall, !run.race.rivalChanges.isEmpty {
+                run.appliedInjections.insert(script.injection)
+            }
+            return nil
+        }
+        run.appliedInjections.insert(script.injection)
+        let mask = GeneratedValueMask(self.baseline, callStart: script.call.lowerBound)
+        let (race, crash) = (
+            SerializabilityChecker(script: script, mask: mask, racedRun: run),
+            CrashRetryChecker(script: script, mask: mask, crashedRun: run)
+        )
+        let isCrash = script.injection.effect == .crash
+        if isCrash ? !run.race.wasBlocked && crash.differencesFromOneCall.isEmpty : race.handledRace {
+            return nil
+        }
+        let serial = try await self.runInSerialOrder(.rivalFirst, of: trial, mayFork: mayFork)
+        guard serial.race.rivalError == nil, !serial.race.callRequests.isEmpty else {
+            (run.appliedInjections, run.race.rivalError) = ([], serial.race.rivalError)
+            return nil
+        }
+        guard
+            var anomaly = isCrash
+                ? crash.findAnomaly(comparedTo: serial) : race.findAnomaly(comparedTo: serial)
+        else { return nil }
+        if !script.rival.isSameCall, script.canGoLast {
+            let reversed = try await self.runInSerialOrder(.rivalLast, of: trial, mayFork: mayFork)
+            if reversed.race.rivalError == nil, race.itemDifferences(from: reversed).isEmpty {
+                return nil
+            }
+        }
+        if anomaly.kind == .possibleLoss, !anomaly.culprit.hasKnownCall, self.options.hasExplicitEffects {
+            anomaly.kind = .dataLoss
+        }
+        if anomaly.kind == .dataLoss, script.injection.effect.isMultiRegion,
+            !self.options.assumesGlobalTables, !anomaly.culprit.isOfGlobalTable
+        {
+            anomaly.kind = .lossIfGlobal
+        }
+        return Finding(anomaly, script, in: run, of: trial, self.baseline)
+    }
+
+    /// Runs the callers in a serial order; a call's trials share the result, except in the last
+    /// replay.
+    private func runInSerialOrder(_ order: Rival.Order, of trial: Trial, mayFork: Bool)
+        async throws(ClusterError) -> Run
+    {
+        var serial = trial
+        serial.injections[0].rival?.order = order
+        var key = serial
+        if let rival = key.injections[0].rival, rival.borrowed == nil {
+            key.injections = [Injection(effect: .race, target: rival.call, rival: rival)]
+        }
+        if mayFork, let known = self.job.serialRuns[key],
+            known.recordedAt == self.baseline.first.endedAt
+        {
+            return known.run
+        }
+        let run = try await self.runTrial(serial, mayFork: mayFork)
+        self.job.serialRuns = self.job.serialRuns.filter { $0.key.test == trial.test }
+        self.job.serialRuns[key] = (
+            self.baseline.first.endedAt, Run(calls: run.calls, race: run.race)
+        )
+        return run
+    }
+}

@@ -1,0 +1,80 @@
+import CommandKit
+import JSON
+import UserText
+import YAML
+
+/// A file to read, and what is known about its CloudFormation stack.
+struct CloudFormationStack {
+    var path: String
+    var name: String
+    var isNameAssumed = false
+    var region: String?
+    /// Whether a table without replicas is only in the stack's region, rather than in all.
+    var confinesTables = false
+
+    private static let foldersMax = 100
+
+    /// Returns the stacks of a `cdk.out` folder, or the one stack of a file.
+    static func findStacks(at path: String) throws(InputError) -> [CloudFormationStack] {
+        guard Files.isDirectory(path) else { return [self.resolve(file: path)] }
+        var (stacks, folders, visited) = ([CloudFormationStack](), [path], 0)
+        while visited < folders.count {
+            let folder = folders[visited]
+            visited += 1
+            guard Files.exists(folder + "/manifest.json") else {
+                let hint = "Pass the files in it, or the CDK's cdk.out."
+                throw InputError(folder, "is a folder without a manifest.json", hint: hint)
+            }
+            let manifest = try self.readManifest(in: folder)
+            stacks += manifest.stacks
+            folders += manifest.folders
+            guard folders.count <= self.foldersMax else {
+                throw InputError(path, "has more than \(self.foldersMax) stages", hint: "")
+            }
+        }
+        return stacks
+    }
+
+    /// Looks a file up in the CDK's manifest beside it, or assumes a name for its stack.
+    private static func resolve(file path: String) -> CloudFormationStack {
+        let parts = Files.absolutePath(path).split(separator: "/").map(String.init)
+        if let file = parts.last, file.hasSuffix(".template.json"),
+            let manifest = try? self.readManifest(in: Files.parentDirectory(of: Files.absolutePath(path))),
+            let stack = manifest.stacks.first(where: { $0.path.hasSuffix("/" + file) })
+        {
+            return CloudFormationStack(path: path, name: stack.name, region: stack.region)
+        }
+        let name = parts.last?.split(separator: ".").first.map(String.init) ?? "stack"
+        let isGeneric = ["template", "packaged"].contains(name) && parts.count > 1
+        return CloudFormationStack(
+            path: path,
+            name: isGeneric ? parts[parts.count - 2] : name,
+            isNameAssumed: true
+        )
+    }
+
+    /// Returns the stacks of a cloud assembly, and the folders of its stages.
+    private static func readManifest(
+        in folder: String
+    ) throws(InputError) -> (stacks: [CloudFormationStack], folders: [String]) {
+        let prefix = folder.hasSuffix("/") ? folder : folder + "/"
+        let file = try TextFile(prefix + "manifest.json", limit: TemplateDocument.limit)
+        var (stacks, folders) = ([CloudFormationStack](), [String]())
+        for artifact in try TemplateDocument.parse(file)["artifacts"]?.entries ?? [] {
+            let properties = artifact.value["properties"]
+            if let name = properties?["directoryName"]?.text { folders.append(prefix + name) }
+            guard let template = properties?["templateFile"]?.text else { continue }
+            // The environment is `aws://ACCOUNT/REGION`.
+            let region = artifact.value["environment"]?.text?.split(separator: "/").last
+            stacks.append(
+                CloudFormationStack(
+                    path: prefix + template,
+                    name: properties?["stackName"]?.text ?? artifact.key,
+                    region: region == "unknown-region" ? nil : region.map(String.init),
+                    confinesTables: true
+                )
+            )
+        }
+        return (stacks, folders)
+    }
+}

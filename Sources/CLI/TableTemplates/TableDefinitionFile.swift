@@ -1,0 +1,128 @@
+public import CommandKit
+import Topology
+public import UserText
+
+/// The tables that one or more files define.
+///
+/// A file is the output of `describe-table`, the input of `create-table`, a template,
+/// `serverless.yml`, the JSON of a Terraform plan or state, or a NoSQL Workbench model.
+public struct TableDefinitionFile: Sendable {
+    public var tables: [TableCreationPlan] = []
+    /// The assumptions that were made, and the parts that were skipped.
+    public var notes: [String] = []
+    /// The regions in the files that ``Settings/fallbackRegion`` has replaced.
+    var replacedRegions: Set<String> = []
+
+    /// The values that come from the cluster and the command line.
+    public struct Settings: Sendable {
+        /// The cluster's regions.
+        public var regions: [String]
+        /// The regions of every table, which override those in the file.
+        public var chosen: [String]?
+        /// The region that serves every name which the cluster lacks, if there is one.
+        var fallbackRegion: String?
+        /// The values of parameters, and of anything else that only AWS knows.
+        public var parameters: [String: String] = [:]
+        /// The files' encoding, or nil for a command without `--encoding`.
+        public var encoding: TextEncoding?
+        /// Whether the command has `--parameter`, so that messages can recommend it.
+        public var hasOptions = false
+
+        public init(regions: [String]) { self.regions = regions }
+    }
+
+    private static let supported =
+        "Supported files: the output of \"aws dynamodb describe-table\"; CloudFormation, SAM and "
+        + "CDK templates; cdk.out; serverless.yml; the output of \"terraform show -json\"; and "
+        + "NoSQL Workbench models."
+
+    public static func read(_ path: String, _ settings: Settings) throws(ClusterError) -> TableDefinitionFile
+    {
+        try self.read([path], settings)
+    }
+
+    /// Reads files and `cdk.out` folders; a file without tables is skipped if another has some.
+    ///
+    /// - Throws: all errors of the first invalid file, each with its position.
+    public static func read(
+        _ paths: [String],
+        _ settings: Settings
+    ) throws(ClusterError) -> TableDefinitionFile {
+        var stacks: [CloudFormationStack] = []
+        for path in paths {
+            do { stacks += try CloudFormationStack.findStacks(at: path) } catch { throw ClusterError(error) }
+        }
+        var (result, empty) = (TableDefinitionFile(), [InputError]())
+        var (owners, names) = ([String: String](), Set<String>())
+        for stack in stacks {
+            var reader = TableFileReader(path: stack.path, settings: settings)
+            try self.readStack(stack, into: &reader)
+            for table in reader.tables {
+                guard let other = owners.updateValue(stack.path, forKey: table.name) else {
+                    continue
+                }
+                throw ClusterError(
+                    "two files define table \(table.name); nothing was created",
+                    hint:
+                        "Pass only one of them: \(Escape.shell(other)), \(Escape.shell(stack.path))"
+                )
+            }
+            if reader.tables.isEmpty {
+                empty.append(InputError(stack.path, reader.emptyReason, hint: ""))
+            }
+            result.tables += reader.tables
+            result.replacedRegions.formUnion(reader.replacedRegions)
+            result.notes += reader.notes.filter { !result.notes.suffix(200).contains($0) }
+            names.formUnion(reader.functions.used.union(reader.functions.parameters.keys))
+        }
+        guard !result.tables.isEmpty else {
+            let none = paths.map { InputError($0, "there is no stack in this folder", hint: "") }
+            throw self.makeError(empty.isEmpty ? none : empty, result.notes, hint: self.supported)
+        }
+        if !empty.isEmpty {
+            result.notes.append("no tables in " + TableCreationReport.abbreviatedList(empty.map(\.name)))
+        }
+        for name in settings.parameters.keys.sorted() where !names.contains(name) {
+            let clause = SpellingSuggestion.didYouMeanSuffix(for: name, among: names.sorted(), otherwise: "")
+            result.notes.append("--parameter \(name) is not used\(clause)")
+        }
+        return result
+    }
+
+    private static func readStack(_ stack: CloudFormationStack, into reader: inout TableFileReader)
+        throws(ClusterError)
+    {
+        let path = stack.path
+        guard !path.hasSuffix(".tf") else {
+            throw ClusterError(
+                "\(Escape.terminal(path)) is Terraform source, which Atoll does not evaluate",
+                hint:
+                    "Pass its plan: terraform plan -out plan && terraform show -json plan "
+                    + "> plan.json"
+            )
+        }
+        let file: TextFile
+        do {
+            let encoding = reader.settings.encoding
+            file = try TextFile(path, limit: TemplateDocument.limit, encoding: encoding)
+        } catch {
+            let create =
+                "Create one: aws dynamodb describe-table --table-name NAME > \(Escape.shell(path))"
+            throw ClusterError(error.description, hint: Files.exists(path) ? error.hint : create)
+        }
+        do { reader.readTables(try TemplateDocument.parse(file), stack: stack) } catch {
+            throw self.makeError([error], hint: self.supported)
+        }
+        if let failure = reader.failure { throw failure }
+    }
+
+    static func makeError(_ errors: [InputError], _ notes: [String] = [], hint: String)
+        -> ClusterError
+    {
+        let lines = errors.map(\.description) + TableCreationReport.noteLines(notes, [])
+        return ClusterError(
+            "no tables were created" + lines.map { "\n  " + $0 }.joined(),
+            hint: hint
+        )
+    }
+}

@@ -1,0 +1,66 @@
+import JSON
+
+/// A change to a table's Kinesis destination.
+public enum KinesisDestinationChange: Equatable, Sendable {
+    case enable(KinesisDestination.Precision?)
+    case update(KinesisDestination.Precision?)
+    /// Disables the destination; the response echoes the precision.
+    case disable(KinesisDestination.Precision?)
+}
+
+extension ValidatedRequestJSON {
+    func readKinesisPrecision(_ settings: String) -> KinesisDestination.Precision? {
+        self.structure(named: settings)?.enumValue(
+            named: "ApproximateCreationDateTimePrecision",
+            of: APIEnums.precision
+        )
+    }
+
+    func makeKinesisOperation(_ change: KinesisDestinationChange) -> Operation {
+        let stream = self.string(named: "StreamArn") ?? ""
+        return .table(.option(.changeKinesis(change, table: self.table, stream: stream)))
+    }
+}
+
+extension OperationResponse {
+    public static func kinesisDestinationChanged(
+        _ destination: KinesisDestination,
+        table: String,
+        _ status: KinesisDestination.Status,
+        _ precision: KinesisDestination.Precision?
+    ) -> OperationResponse {
+        .preencoded { writer in
+            writer.writeMember("TableName", table)
+            writer.writeMember("StreamArn", destination.stream)
+            writer.writeMember("DestinationStatus", status.name)
+            guard let precision else { return }
+            writer.beginObject(
+                status == .updating
+                    ? "UpdateKinesisStreamingConfiguration" : "EnableKinesisStreamingConfiguration"
+            )
+            writer.writeTimestampPrecision(precision)
+            writer.endObject()
+        }
+    }
+}
+
+extension JSONWriter {
+    mutating func writeTimestampPrecision(_ precision: KinesisDestination.Precision) {
+        self.writeMember(
+            "ApproximateCreationDateTimePrecision",
+            APIEnums.precision.name(of: precision)
+        )
+    }
+}
+
+extension KinesisDestination.Status {
+    var name: String {
+        switch self {
+        case .enabling: "ENABLING"
+        case .active: "ACTIVE"
+        case .disabling: "DISABLING"
+        case .disabled: "DISABLED"
+        case .updating: "UPDATING"
+        }
+    }
+}

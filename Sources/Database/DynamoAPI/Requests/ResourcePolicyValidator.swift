@@ -1,0 +1,92 @@
+import JSON
+
+/// Checks the structure and the action names of a resource policy; the gateway evaluates it.
+enum ResourcePolicyValidator {
+    /// Rejects a policy that DynamoDB rejects, and returns it without whitespace, as DynamoDB does.
+    static func validated(_ text: String, isForStream: Bool = false) throws(ServiceError) -> String {
+        guard text.utf8.count <= TableLimits.policyBytesMax else {
+            throw .invalidParameter("Maximum policy size of \(TableLimits.policyBytesMax) bytes exceeded")
+        }
+        let policy = try? JSONValue(parsing: Array(text.utf8))
+        guard policy != .null else { throw self.invalidPolicyError("This text appears not to be a policy") }
+        guard let policy, let members = policy.members else {
+            throw self.invalidPolicyError("This policy contains invalid Json")
+        }
+        guard !members.isEmpty else {
+            throw self.invalidPolicyError("Syntax error at position (1,3)")
+        }
+        let statements: [JSONValue]
+        switch policy["Statement"] {
+        case .array(let list)?: statements = list
+        case .object(let members)?: statements = [.object(members)]
+        case .null?, .bool?, .number?, .string?, nil: statements = []
+        }
+        guard !statements.isEmpty else {
+            throw self.invalidPolicyError("Could not parse the policy: Statement is empty!")
+        }
+        for statement in statements {
+            for (field, other) in [
+                ("Effect", "Effect"), ("Action", "NotAction"), ("Resource", "NotResource"),
+            ] where statement[field] == nil && statement[other] == nil {
+                throw self.invalidPolicyError("Missing required field \(field)")
+            }
+        }
+        let actions = statements.flatMap { [$0["Action"], $0["NotAction"]].compactMap(\.self) }
+            .flatMap { $0.array ?? [$0] }.compactMap(\.string)
+        try self.checkActions(actions, among: isForStream ? self.streamActions : self.tableActions)
+        return String(decoding: policy.serialized(), as: UTF8.self)
+    }
+
+    private static func checkActions(_ actions: [String], among valid: Set<String>) throws(ServiceError) {
+        guard actions.allSatisfy({ $0 == "*" || $0.lowercased().hasPrefix("dynamodb:") }) else {
+            throw self.invalidPolicyError(
+                "Action field includes AWS services that are inconsistent with specified vendor"
+            )
+        }
+        var seen: Set<String> = []
+        let unknown = actions.filter {
+            !$0.contains("*") && !$0.contains("?") && !valid.contains($0.lowercased())
+                && seen.insert($0).inserted
+        }
+        guard unknown.isEmpty else {
+            let names = unknown.map { "\"\($0)\"" }.joined(separator: ", ")
+            throw self.invalidPolicyError("The following action names are invalid: " + names)
+        }
+    }
+
+    private static let commonActions = """
+        GetResourcePolicy PutResourcePolicy DeleteResourcePolicy
+        TagResource UntagResource ListTagsOfResource
+        """
+
+    private static let streamActions = Self.makeActionSet("DescribeStream GetRecords GetShardIterator")
+
+    /// The actions whose resource is an existing table or its index.
+    private static let tableActions = Self.makeActionSet(
+        """
+        GetItem PutItem UpdateItem DeleteItem BatchGetItem BatchWriteItem Query Scan SearchVectors
+        ConditionCheckItem TransactGetItems TransactWriteItems
+        PartiQLSelect PartiQLInsert PartiQLUpdate PartiQLDelete
+        DescribeTable UpdateTable DeleteTable DescribeTimeToLive UpdateTimeToLive
+        DescribeTableReplicaAutoScaling UpdateTableReplicaAutoScaling
+        CreateTableReplica DeleteTableReplica AssociateTableReplica DisassociateTableReplica
+        CreateGlobalTableWitness DeleteGlobalTableWitness
+        ReadDataForReplication WriteDataForReplication ReplicateSettings
+        CreateBackup StartAwsBackupJob DescribeContinuousBackups UpdateContinuousBackups
+        RestoreTableToPointInTime ExportTableToPointInTime StartBulkPutItems
+        DescribeContributorInsights UpdateContributorInsights
+        DescribeKinesisStreamingDestination EnableKinesisStreamingDestination
+        DisableKinesisStreamingDestination UpdateKinesisStreamingDestination
+        """
+    )
+
+    /// Returns these actions and the common ones in lowercase, because IAM ignores case.
+    private static func makeActionSet(_ names: String) -> Set<String> {
+        let all = "\(names) \(self.commonActions)".split(whereSeparator: \.isWhitespace)
+        return Set(all.map { "dynamodb:" + $0.lowercased() })
+    }
+
+    private static func invalidPolicyError(_ reason: String) -> ServiceError {
+        .invalidParameter("Invalid policy document: " + reason)
+    }
+}

@@ -1,0 +1,76 @@
+public import GlobalReplication
+import PartitionStore
+public import Primitives
+
+/// The replication lag of the changes that a node applied, by table and source region.
+public struct ReplicationLagMeters {
+    public struct Entry {
+        public let table: TableID
+        public let source: RegionID
+        public fileprivate(set) var meter = LagMeter()
+        fileprivate var unreported = Histogram()
+    }
+
+    public private(set) var entries: [Entry] = []
+    /// The recent arrivals from each region, across all tables.
+    public private(set) var recent: [(source: RegionID, arrivals: RecentReplicationLag)] = []
+
+    /// Records the lag of an applied replication batch.
+    mutating func recordApplied(_ batch: ApplyResult.RemoteBatchInfo, of table: TableID, at now: Instant) {
+        guard !batch.committedAt.isEmpty else { return }
+        let known = self.entries.firstIndex { $0.source == batch.source && $0.table == table }
+        let index = known ?? self.entries.count
+        if known == nil { self.entries.append(Entry(table: table, source: batch.source)) }
+        let region = self.findOrAddRegion(batch.source)
+        for instant in batch.committedAt {
+            self.entries[index].meter.record(
+                committedAt: instant,
+                sentAt: batch.sentAt,
+                appliedAt: now
+            )
+            self.recent[region].arrivals.record(lag: now.since(instant), at: now)
+            // The lag of a change committed before the machine rebooted is unknown.
+            if instant.since(now) < .seconds(1) {
+                self.entries[index].unreported.record(now.since(instant))
+            }
+        }
+    }
+
+    /// The lags of the changes that have arrived since the last call.
+    public mutating func takeUnreportedLags() -> [(table: TableID, source: RegionID, lags: Histogram)] {
+        self.entries.indices.filter { !self.entries[$0].unreported.isEmpty }.map { index in
+            let entry = self.entries[index]
+            self.entries[index].unreported = Histogram()
+            return (entry.table, entry.source, entry.unreported)
+        }
+    }
+
+    private mutating func findOrAddRegion(_ source: RegionID) -> Int {
+        if let known = self.recent.firstIndex(where: { $0.source == source }) { return known }
+        self.recent.append((source, RecentReplicationLag()))
+        return self.recent.count - 1
+    }
+
+    public mutating func removeTable(_ table: TableID) { self.entries.removeAll { $0.table == table } }
+}
+
+/// The lag of the indexes of tables with partitions led on a node.
+public struct IndexLagMeters {
+    public struct Entry {
+        public let id: TableID
+        public fileprivate(set) var meter = LagMeter()
+    }
+
+    public private(set) var entries: [Entry] = []
+
+    mutating func recordApplied(to id: TableID, committedAt: [Instant], now: Instant) {
+        guard !committedAt.isEmpty else { return }
+        let index = self.entries.firstIndex { $0.id == id } ?? self.entries.count
+        if index == self.entries.count { self.entries.append(Entry(id: id)) }
+        for instant in committedAt {
+            self.entries[index].meter.record(committedAt: instant, appliedAt: now)
+        }
+    }
+
+    public mutating func removeIndex(_ id: TableID) { self.entries.removeAll { $0.id == id } }
+}

@@ -1,0 +1,59 @@
+import PartitionStore
+public import Primitives
+
+/// The open shard of a partition, by the log entry that opened it.
+public struct OpenShard: Hashable, Sendable {
+    public var partition: PartitionID
+    public var start: UInt64
+
+    public init(_ partition: PartitionID, start: UInt64) {
+        self.partition = partition
+        self.start = start
+    }
+}
+
+/// Limits the age and size of a node's streams.
+extension RaftReplicaRegistry {
+    /// Makes leaders close old or full shards and trim expired ones.
+    ///
+    /// `bytesMax` is the budget for the streams of all local partitions.
+    public func enforceStreamRetention(bytesMax: UInt64, _ turn: inout EventLoopContext) {
+        var growing = 0
+        var ended: [UInt64] = []
+        for case let group? in self.partitions {
+            guard let last = group.shards.last else { continue }
+            if last.end == nil { growing += 1 } else { ended.append(group.shardBytes) }
+        }
+        turn.settings.shardLimits.bytesMax = StreamStorageBudget.bytesPerPartition(
+            of: bytesMax,
+            growing: growing,
+            ended: ended
+        )
+        // Include partitions without a shard, since the log may have rejected their first one.
+        for case let group? in self.partitions { group.reconcileShards(&turn) }
+    }
+
+    /// Rolls over the given shards, skipping those that are already closed.
+    public func rollOverShards(_ shards: [OpenShard], _ turn: inout EventLoopContext) {
+        for shard in shards {
+            self[partition: shard.partition]?.reconcileShards(rolls: shard.start, &turn)
+        }
+    }
+}
+
+/// Divides a node's stream storage among its partitions.
+public enum StreamStorageBudget {
+    /// Returns the byte limit per partition.
+    ///
+    /// An ended stream keeps its size, up to an equal share, and growing streams divide the rest.
+    /// Short-lived tables therefore cost the others little.
+    public static func bytesPerPartition(of bytesMax: UInt64, growing: Int, ended: [UInt64]) -> UInt64 {
+        var left = bytesMax
+        var takers = UInt64(growing + ended.count)
+        for bytes in ended.sorted() where bytes <= left / takers {
+            left -= bytes
+            takers -= 1
+        }
+        return left / max(1, takers)
+    }
+}

@@ -1,8 +1,0 @@
-/// Builds the AWS CLI command that adds a table replica to a region.
-public enum ReplicaHint {
-    /// The command goes to `donor`, because only a region that has the table can add a replica.
-    public static func command(to region: String, from donor: String, table: String) -> String {
-        "aws dynamodb update-table --region \(donor) --table-name \(table) "
-            + "--replica-updates 'Create={RegionName=\(region)}'"
-    }
-}

@@ -1,0 +1,50 @@
+import CUV
+import Glibc
+
+/// Reports when a shared descriptor, such as a terminal's, becomes readable.
+///
+/// libuv would make the descriptor non-blocking for the shell too, so it polls an `epoll` instance
+/// that wraps the descriptor.
+public final class ReadabilityMonitor: LoopHandle {
+    private let watcher: Int32
+    private var body: (() -> Void)?
+
+    fileprivate init(_ state: LoopState, _ watcher: Int32, _ body: @escaping () -> Void) {
+        self.watcher = watcher
+        self.body = body
+        super.init(state, UV_POLL)
+    }
+
+    public func close() { self.beginClose() }
+
+    override func didClose() {
+        self.body = nil
+        Glibc.close(self.watcher)
+    }
+
+    fileprivate func handleReadable() { self.body?() }
+}
+
+extension EventLoop {
+    /// Calls `body` for as long as there is something to read; it must read, or close the watch.
+    public func onInput(
+        _ descriptor: Int32,
+        _ body: @escaping () -> Void
+    ) throws(LoopError) -> ReadabilityMonitor {
+        let watcher = epoll_create1(Int32(EPOLL_CLOEXEC))
+        try checkStatus(watcher < 0 ? -errno : 0, while: "watch an input")
+        var event = epoll_event()
+        event.events = EPOLLIN.rawValue
+        let isAdded = epoll_ctl(watcher, EPOLL_CTL_ADD, descriptor, &event) == 0
+        let input = ReadabilityMonitor(self.state, watcher, body)
+        guard let handle = input.pointer(as: uv_poll_t.self) else { return input }
+        let status = isAdded ? uv_poll_init(self.state.loop, handle, watcher) : -errno
+        if status < 0 { Glibc.close(watcher) }
+        try checkStatus(status, while: "watch an input")
+        input.register()
+        uv_poll_start(handle, Int32(UV_READABLE.rawValue)) { handle, _, _ in
+            handleOwner(from: handle?.pointee.data, as: ReadabilityMonitor.self)?.handleReadable()
+        }
+        return input
+    }
+}

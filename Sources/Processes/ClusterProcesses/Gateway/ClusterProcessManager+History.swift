@@ -1,0 +1,32 @@
+import ClusterFiles
+import CommandKit
+import ControlAPI
+import EventLoop
+import Glibc
+import HTTPClient
+
+extension ClusterProcessManager {
+    /// The arguments that make a process record its part of the history.
+    var recordingArguments: [String] {
+        guard let recording = self.cluster.options.recording else { return [] }
+        return recording.arguments + ["--recording", "\(self.cluster.startedAt)-\(getpid())"]
+    }
+
+    /// Adds a note to the history, at `time` on the loop's clock or now.
+    public func annotateHistory(kind type: String, text: String, at time: UInt64? = nil) async {
+        guard self.cluster.options.recording != nil else { return }
+        let at = time ?? self.cluster.loop.now
+        let annotation = GatewayAPI.Remark { ($0.type, $0.text, $0.at) = (type, text, at) }
+        // A request that timed out may still be recorded, so it waits long and is not repeated.
+        _ = await self.gateway.waitUntilServing(withinMilliseconds: self.cluster.isStopping ? 0 : 2_000)
+        let timeout: UInt64 = self.cluster.isStopping ? 1_000 : 15_000
+        let port = self.cluster.ports.gateway
+        let request = GatewayAPI.logEvent.makeRequest(annotation, port: port, timeoutMilliseconds: timeout)
+        if case .failure(let error) = await self.cluster.http.send(request) {
+            self.cluster.logEvent(
+                self.cluster.style.yellow("warning: ")
+                    + "could not record \"\(text)\" in the history: \(error)"
+            )
+        }
+    }
+}

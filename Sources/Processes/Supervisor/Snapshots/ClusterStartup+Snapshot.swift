@@ -1,0 +1,56 @@
+import ClusterFiles
+import ClusterProcesses
+import CommandKit
+import ControlAPI
+import EventLoop
+import FaultModel
+import Faults
+import JSON
+import Telemetry
+import Topology
+import UserText
+
+extension ClusterStartup {
+    /// Reapplies the faults of a loaded snapshot, before the nodes begin to replicate.
+    func finishSnapshotLoad(_ snapshot: SnapshotStartup) async throws(ClusterError) {
+        let deadline = self.cluster.loop.now + 3_000_000_000
+        while await !self.telemetry.replicas.fetchReport().leaderless.allSatisfy(\.isLost),
+            self.cluster.loop.now < deadline
+        {
+            await self.cluster.loop.sleep(milliseconds: 10)
+        }
+        let ranks = self.cluster.topology.presentRanks
+        let pairs = ranks.flatMap { from in
+            ranks.filter { $0 != from }.map { RegionPair(from: from, to: $0) }
+        }
+        self.faults.scheduler.pauseReplication(of: Set(pairs))
+        for var saved in snapshot.faults {
+            // The disk was erased before the snapshot was saved.
+            (saved["wipe"], saved["force"]) = (nil, nil)
+            do throws(FaultError) {
+                guard let request = try? saved.decoded(as: FaultRequest.self) else {
+                    throw FaultError("its record is invalid")
+                }
+                _ = try await self.faults.scheduler.inject(request) { true }
+            } catch {
+                let text = "cannot reapply a fault from the snapshot: " + error.message
+                let line = Escape.terminal(text, max: .max)
+                self.cluster.logEvent(self.cluster.style.yellow("warning: ") + line)
+            }
+        }
+        self.faults.scheduler.pauseReplication(of: [])
+        // A node that missed this would never replicate.
+        var problems: [String] = []
+        for _ in 0..<5 {
+            problems = await self.faults.settings.sendAll(
+                toNodes: Set(self.processes.nodes.indices)
+            )
+            if problems.isEmpty { break }
+        }
+        if let problem = problems.first { throw ClusterError(problem, hint: "Start it again.") }
+        let elapsed = DisplayFormat.duration(self.cluster.loop.now - self.cluster.startedAt)
+        self.cluster.logEvent(
+            "loaded snapshot \(Escape.terminal(snapshot.name)); ready after \(elapsed)"
+        )
+    }
+}

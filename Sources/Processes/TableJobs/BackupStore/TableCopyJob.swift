@@ -1,0 +1,43 @@
+import CommandKit
+import ImportExportFormats
+import JSON
+import PITRArchive
+import Primitives
+
+/// Copies a table, as an archive's first base copy or as a backup.
+enum TableCopyJob {
+    static func run(_ context: JobContext) throws(JobFailure) -> JSONValue {
+        let spec = context.spec
+        let archive = try ActivePITRArchive(spec, context)
+        let isOfDeleted = spec["isOfDeleted"] == true
+        let table =
+            isOfDeleted
+            ? try self.latestArchivedTable(in: archive.folder)
+            : try archive.makeBaseSnapshot(schema: try TargetTable(spec).makeItemValidator(context).schema)
+        if let into = spec["into"]?.string {
+            defer { if !isOfDeleted { try? archive.folder.remove(copy: table.snapshot.id) } }
+            try JobFailure.mapFileErrors { () throws(FileError) in
+                try BackupStoreFolder(into, archive.folder.keys)
+                    .hardLinkTable(table, of: archive.folder, isSynced: context.isSynced)
+            }
+        } else {
+            try archive.commitBaseSnapshot(table.snapshot)
+        }
+        let totals = try JobFailure.mapArchiveErrors(table.itemCountAndSize)
+        return [
+            "moment": .integer(table.restoreTime.nanoseconds), "items": .integer(totals.items),
+            "bytes": .integer(totals.bytes),
+        ]
+    }
+
+    /// Returns the latest archived state of a deleted table.
+    private static func latestArchivedTable(in folder: BackupStoreFolder) throws(JobFailure) -> PointInTimeTable {
+        let timeline = try folder.loadRestoreTimeline()
+        guard let window = timeline.window else {
+            throw JobFailure("Unreached", "the table was deleted before it had been copied")
+        }
+        return try JobFailure.mapArchiveErrors { () throws(ArchiveError) in
+            try timeline.pointInTimeTable(at: window.upperBound)
+        }
+    }
+}

@@ -1,0 +1,170 @@
+import Checkers
+public import History
+
+/// A replication direction, from the region of a write to another region of its table.
+public struct ReplicationRoute: Hashable, Sendable {
+    public var from: RegionRank
+    public var to: RegionRank
+
+    public init(from: RegionRank, to: RegionRank) {
+        self.from = from
+        self.to = to
+    }
+}
+
+/// The replication of one acknowledged write to one other region.
+struct ReplicationTrace {
+    /// Its row among the history's operations.
+    var row: UInt32
+    var acknowledged: HistoryTime
+    /// When the destination applied this or a newer version from the source, or `.max` if it has
+    /// not.
+    var arrived: HistoryTime
+
+    var hasArrived: Bool { self.arrived != .max }
+}
+
+/// When acknowledged writes reached the other regions of their tables.
+struct ReplicationArrivalTimes: Sendable {
+    /// By route, in the order of acknowledgement.
+    private(set) var traces: [ReplicationRoute: [ReplicationTrace]] = [:]
+    /// The routes that carried any write, in rank order.
+    private(set) var routes: [ReplicationRoute] = []
+    /// The acknowledgement times of writes whose versions are unknown.
+    private(set) var unmatchedWrites: [HistoryTime] = []
+
+    /// Routes with earlier writes that never arrived and have no trace.
+    private(set) var stranded: Set<ReplicationRoute> = []
+
+    /// Traces the writes acknowledged from `since` on, and earlier ones that arrived after it.
+    ///
+    /// An earlier write that never arrives may belong to a table deleted long before.
+    init(_ history: HistoryIndex, since: HistoryTime) {
+        let regionCount = history.names.regions.count
+        let homes = ReplicaCreationTimes(history, regionCount)
+        for key in 0..<history.keyCount {
+            let writes = AcknowledgedWrites(key, history)
+            self.unmatchedWrites += writes.unmatched.map { history.operationAtRow($0).returnedAt }
+            let keyArrivals = VersionArrivalTimes(key, history, regionCount)
+            let groups = history.replicationGroups(of: key)
+            for (row, timestamp) in writes.known where !history.operationAtRow(row).isUnacknowledged {
+                let operation = history.operationAtRow(row)
+                let from = operation.region
+                for to in 0..<regionCount where to != Int(from) {
+                    guard homes.hasReplica(operation.key, in: to, since: operation.returnedAt) else {
+                        continue
+                    }
+                    let route = ReplicationRoute(from: from, to: RegionRank(to))
+                    let trace = ReplicationTrace(
+                        row: row,
+                        acknowledged: operation.returnedAt,
+                        // A replica may apply the write before the client gets its response.
+                        arrived: max(keyArrivals.arrivalTime(of: timestamp, route: route), operation.returnedAt)
+                    )
+                    // A disassociation ends replication, so some writes are not meant to arrive.
+                    let isOwed = groups?.mustReplicate(to: route.to, from: from, at: trace.acknowledged) ?? true
+                    guard isOwed || trace.hasArrived else { continue }
+                    guard trace.hasArrived ? trace.arrived >= since : trace.acknowledged >= since else {
+                        if !trace.hasArrived { self.stranded.insert(route) }
+                        continue
+                    }
+                    self.traces[route, default: []].append(trace)
+                }
+            }
+        }
+        self.routes = self.traces.keys.sorted { ($0.from, $0.to) < ($1.from, $1.to) }
+        for route in self.routes { self.traces[route]?.sort { $0.acknowledged < $1.acknowledged } }
+    }
+
+    subscript(route: ReplicationRoute) -> [ReplicationTrace] { self.traces[route] ?? [] }
+
+    /// Counts the acknowledged writes that were still being replicated at the end.
+    ///
+    /// A wiped region can no longer send its writes, and holds nothing to conflict with others.
+    func inFlightCount(after wipes: [RegionWipe]) -> Int {
+        var rows: Set<UInt32> = []
+        for route in self.routes where !wipes.contains(where: { $0.region == route.to }) {
+            let wipedAt = wipes.filter { $0.region == route.from }.map(\.time).max()
+            for trace in self[route] where !trace.hasArrived {
+                if wipedAt.map({ trace.acknowledged > $0 }) ?? true { rows.insert(trace.row) }
+            }
+        }
+        return rows.count
+    }
+}
+
+/// The times at which one key's versions reached each region.
+private struct VersionArrivalTimes {
+    private typealias Arrival = (timestamp: HistoryTimestamp, time: HistoryTime)
+
+    private let regionCount: Int
+    /// For each destination and origin, the arrivals that were newer than all earlier ones.
+    private var arrivals: [[Arrival]]
+
+    init(_ key: Int, _ history: HistoryIndex, _ regionCount: Int) {
+        self.regionCount = regionCount
+        self.arrivals = [[Arrival]](repeating: [], count: regionCount * regionCount)
+        for row in history.applied[key] {
+            let record = history.appliedRecord(row)
+            guard let time = record.time else { continue }
+            let index = Int(record.region) * regionCount + Int(record.timestamp.region)
+            if let last = self.arrivals[index].last, last.timestamp >= record.timestamp { continue }
+            self.arrivals[index].append((record.timestamp, time))
+        }
+    }
+
+    /// When a region had a version from another one, or a newer one from there.
+    ///
+    /// A version that was replaced at home by another region's is never sent if it had not left by
+    /// then: it counts as arrived once both regions hold something newer. A newer write of the
+    /// destination's own says nothing of what arrived there.
+    func arrivalTime(of timestamp: HistoryTimestamp, route: ReplicationRoute) -> HistoryTime {
+        let direct = self.firstArrival(after: timestamp, in: route.to, from: route.from, orSame: true)
+        let others = (0..<self.regionCount).filter { $0 != Int(route.from) }.map { RegionRank($0) }
+        let replaced = others.map { self.firstArrival(after: timestamp, in: route.from, from: $0) }.min()
+        guard let replaced, replaced < direct else { return direct }
+        let newer = others.map { self.firstArrival(after: timestamp, in: route.to, from: $0) }.min()
+        return min(direct, max(replaced, newer ?? .max))
+    }
+
+    private func firstArrival(
+        after timestamp: HistoryTimestamp,
+        in region: RegionRank,
+        from origin: RegionRank,
+        orSame: Bool = false
+    ) -> HistoryTime {
+        let known = self.arrivals[Int(region) * self.regionCount + Int(origin)]
+        let index = known.partitionPoint { orSame ? $0.timestamp < timestamp : $0.timestamp <= timestamp }
+        return index < known.count ? known[index].time : .max
+    }
+}
+
+/// Which regions hold a table, and since when.
+private struct ReplicaCreationTimes {
+    private var since: [UInt32: [HistoryTime]] = [:]
+    private let names: HistoryStringTable
+
+    init(_ history: HistoryIndex, _ regionCount: Int) {
+        self.names = history.names
+        for (creation, _) in history.evidence.creations {
+            self.recordCreation(table: creation.table.number, region: Int(creation.region), time: creation.time, regionCount: regionCount)
+        }
+        // Without a creation record, the region had the table when the history began.
+        for record in history.evidence.applied {
+            let table = history.names.tableNumber(of: record.key)
+            let isKnown = self.since[table].map { $0[Int(record.region)] != .max } ?? false
+            if !isKnown { self.recordCreation(table: table, region: Int(record.region), time: 0, regionCount: regionCount) }
+        }
+    }
+
+    private mutating func recordCreation(table: UInt32, region: Int, time: HistoryTime, regionCount: Int) {
+        var times = self.since[table] ?? [HistoryTime](repeating: .max, count: regionCount)
+        times[region] = min(times[region], time)
+        self.since[table] = times
+    }
+
+    func hasReplica(_ key: InternedKey, in region: Int, since time: HistoryTime) -> Bool {
+        guard let times = self.since[self.names.tableNumber(of: key)] else { return false }
+        return times[region] <= time
+    }
+}
